@@ -90,9 +90,14 @@ export class CauseRecorder implements ReportCauses {
     };
   }
 
-  readReport({ starts, snapshot, snapshotEntry }: Report, group: string, timeMs: number): void {
+  readReport(
+    { starts, snapshot, snapshotEntry }: Report,
+    group: string,
+    timeMs: number,
+    tookMs: number,
+  ): void {
     this.#guarded(() => {
-      this.starts.receive(starts, timeMs);
+      this.starts.receive(starts, timeMs, timeMs - tookMs);
       const knownDate = this.#options.distributed?.verdicts.statuses.date ?? 0;
       if (snapshot !== undefined && snapshot.date > knownDate && !isAhead(snapshot.date, timeMs))
         this.#snapshots.reported(snapshotEntry, snapshot.date * 1000, group, timeMs);

@@ -245,13 +245,14 @@ function storedReason(reason: string, earlier: readonly Change[]): string {
   return known ?? (short === reason ? reason : Buffer.from(short).toString());
 }
 
-/** The history of another monitor may bring a change before this one sees it. */
+/** The history of another monitor or of an earlier run may bring a change before this one sees it. */
 function isInherited(change: NewChange, earlier: readonly Change[]): boolean {
   const last = earlier.findLast(
     ({ subject, name, kind }) =>
       subject === change.subject && name === change.name && isDispute(kind) === isDispute(change.kind),
   );
-  return last?.seenBy !== undefined && repeats(last, change);
+  if (last === undefined) return false;
+  return (last.seenBy !== undefined || last.subject === 'monitor') && repeats(last, change);
 }
 
 /** Returns the latest changes and disputes of a cache's list. */

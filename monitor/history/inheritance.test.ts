@@ -126,6 +126,17 @@ describe('a starting monitor', () => {
     );
   });
 
+  it('does not add a start that its own earlier run has seen', () => {
+    const [earlier, tm] = [watcher('new'), started(300, 'up')];
+    const start = { subject: 'monitor', name: 'x', cachegroup: null, kind: 'started', reason: '' } as const;
+    earlier.open(0);
+    earlier.history.log.add({ ...start, timeMs: START_MS + 280_000 });
+    earlier.until(290);
+    tm.inherit(earlier.lines());
+    tm.history.log.add({ ...start, timeMs: START_MS + 280_050 });
+    assert.equal(tm.history.log.causes.length, 1);
+  });
+
   it('takes nothing twice from a monitor that it asks again', () => {
     const [old, tm] = [watcher('old'), started(300, 'up')];
     for (const reason of ['statuses', 'caches'])

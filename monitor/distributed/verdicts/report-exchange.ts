@@ -112,7 +112,7 @@ export class ReportExchange {
     const own = config()?.group;
     const report = sites.reportIn(group, received, sentMs);
     if (group !== own) network.groupResponded(group, sentMs, arrivedMs);
-    this.#causes?.readReport(report, group, wallNow() - Math.round(now() - arrivedMs));
+    this.#causes?.readReport(report, group, wallNow() - Math.round(now() - arrivedMs), arrivedMs - sentMs);
     if (statuses.offer(report, wallNow(), group)) onStatuses(group);
     const nowMs = now();
     if (report.stays !== undefined) minimums.reviewMinimums(wallNow(), readStays(report.stays));

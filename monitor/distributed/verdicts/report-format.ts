@@ -74,8 +74,8 @@ export interface Report {
 /** Writes and reads the members of a report that only the timeline needs. They have no effect on verdicts. */
 export interface ReportCauses {
   addToReport(report: Report, request: ReportRequest, wallMs: number): Report;
-  /** Called before the report changes any cache. `wallMs` is the time of its arrival. */
-  readReport(report: Report, group: string, wallMs: number): void;
+  /** Called before the report changes any cache. It arrived at `wallMs`, `tookMs` after the request. */
+  readReport(report: Report, group: string, wallMs: number, tookMs: number): void;
 }
 
 export interface AnsweringSite {

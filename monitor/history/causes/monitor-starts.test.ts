@@ -22,7 +22,7 @@ it('logs its own start and stop', () => {
 
 it('logs a later start once, on its own clock, however late the reports arrive', () => {
   const { starts, lines } = monitor('a', T);
-  starts.receive(monitor('b', T - 5000).starts.rows(T + 1000), T + 1000);
+  starts.receive(monitor('b', T - 90_000).starts.rows(T + 1000), T + 1000);
   assert.deepEqual(lines, [], 'it was running already');
   const skewMs = -3_600_000;
   const b = monitor('b', T + 9000 + skewMs).starts;
@@ -30,8 +30,26 @@ it('logs a later start once, on its own clock, however late the reports arrive',
   assert.deepEqual(lines, ['b started 9100: version 1.2']);
 });
 
+it('logs a start shortly before its own, which the history that it inherits may still lack', () => {
+  const { starts, lines } = monitor('a', T);
+  starts.receive(monitor('b', T - 400).starts.rows(T + 3000), T + 3000);
+  assert.deepEqual(lines, ['b started -400: version 1.2']);
+});
+
+it('logs the exact time of a start after a slow request, unless the clocks disagree', () => {
+  for (const [skewMs, expectedMs] of [
+    [0, 1000],
+    [-60_000, 500],
+    [60_000, 4000],
+  ] as const) {
+    const { starts, lines } = monitor('a', T);
+    starts.receive(monitor('b', T + 1000 + skewMs).starts.rows(T + 2000 + skewMs), T + 5000, T + 1500);
+    assert.deepEqual(lines, [`b started ${expectedMs}: version 1.2`]);
+  }
+});
+
 it('hears of a start through a third monitor, and ignores earlier runs that it still passes on', () => {
-  const [a, relay] = [monitor('a', T), monitor('relay', T - 1)];
+  const [a, relay] = [monitor('a', T), monitor('relay', T - 90_000)];
   relay.starts.receive(monitor('c', T + 1000).starts.rows(T + 2000), T + 2000);
   relay.starts.receive(a.starts.rows(T + 2000), T + 2000);
   a.starts.receive(relay.starts.rows(T + 3000), T + 3000);
@@ -50,7 +68,7 @@ it('tells monitors of the same name in two sites apart', () => {
 it("reads a legacy peer's start from its ETag", () => {
   const { starts, lines } = monitor('a', T);
   const etag = (ms: number, version: number): string => `W/"${(T + ms).toString(36)}-${version}"`;
-  for (const one of ['', '"proxy"', etag(-5, 1), etag(700, 1), etag(700, 2)])
+  for (const one of ['', '"proxy"', etag(-90_000, 1), etag(700, 1), etag(700, 2)])
     starts.receiveEtag('b', one, T + 900);
   assert.deepEqual(lines, ['b started 700: new process']);
 });

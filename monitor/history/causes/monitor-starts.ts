@@ -61,11 +61,17 @@ export class MonitorStarts {
       ]);
   }
 
-  /** Takes another monitor's `rows` of that time. Invalid ones are skipped: they must not fail its report. */
-  receive(rows: unknown, timeMs: number): void {
+  /**
+   * Takes another monitor's `rows`, which it wrote between `sentMs` and `arrivedMs`. Invalid ones are skipped: they
+   * must not fail its report.
+   */
+  receive(rows: unknown, arrivedMs: number, sentMs = arrivedMs): void {
     if (!Array.isArray(rows)) return;
-    for (const [name, startedMs, ageMs, version, site] of rows.slice(0, MAX_ROWS).filter(isStartRow))
-      this.#record({ name, startedMs, version, site }, Math.round(timeMs - ageMs));
+    for (const [name, startedMs, ageMs, version, site] of rows.slice(0, MAX_ROWS).filter(isStartRow)) {
+      // If the clocks agree, all monitors record the same time, however slow the request was.
+      const timeMs = Math.max(sentMs - ageMs, Math.min(startedMs, arrivedMs - ageMs));
+      this.#record({ name, startedMs, version, site }, Math.round(timeMs));
+    }
   }
 
   /** Takes the ETag of a peer's CrStates, which begins with the peer's start. Go monitors send none. */
@@ -85,7 +91,9 @@ export class MonitorStarts {
     this.#known.delete(key);
     this.#known.set(key, isNew ? { ...run, timeMs } : known);
     if (this.#known.size > MAX_MONITORS) this.#known.delete(this.#known.keys().next().value ?? '');
-    if (isNew && (known !== undefined || timeMs >= this.#own.startedMs)) this.#log('started', run, timeMs);
+    // The monitor whose history this one inherits may not have heard of a recent start yet.
+    const isRecent = timeMs >= this.#own.startedMs - RELAY_MS;
+    if (isNew && (known !== undefined || isRecent)) this.#log('started', run, timeMs);
   }
 
   #log(kind: 'started' | 'stopped', { name, version, site }: MonitorRun, timeMs: number): void {
