@@ -115,8 +115,12 @@ export class CacheHours {
     return this.#hourMs === null ? this.#past : [...this.#past, this.#current(this.#hourMs)];
   }
 
-  /** Takes each hour from the history that covers more of it. */
-  *inherit(hours: readonly Hour[], nowMs: number): Work {
+  /**
+   * Takes each hour from the history that covers more of it.
+   *
+   * @param justFailed the caches whose latest outage is so new that this monitor may be about to count it
+   */
+  *inherit(hours: readonly Hour[], nowMs: number, justFailed: ReadonlySet<string> = new Set()): Work {
     const seconds = new Map<Hour, number>();
     const secondsOf = (hour: Hour): number =>
       getOrCreate(seconds, hour, () => sum(hour.upSeconds) + sum(hour.downSeconds));
@@ -130,8 +134,9 @@ export class CacheHours {
     const current = hours.find(({ timeMs }) => timeMs === currentMs);
     current?.names.forEach((name, at) => {
       const [tally, counts] = [this.#tallyOf(name), countsAt(current, at)];
-      for (const key of ['upMs', 'downMs', 'outages'] as const)
-        tally[key] = Math.max(tally[key], counts[key]);
+      for (const key of ['upMs', 'downMs'] as const) tally[key] = Math.max(tally[key], counts[key]);
+      const pending = tally.state === 'up' && justFailed.has(name) ? 1 : 0;
+      tally.outages = Math.max(tally.outages, counts.outages - pending);
       tally.raise(counts);
     });
   }

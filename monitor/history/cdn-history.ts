@@ -218,7 +218,11 @@ export class CdnHistory {
   *inherit(data: HistoryData, caches: Caches, nowMs: number): Work {
     const other = new WatchedTime(data.watched);
     this.trends.inherit(data, nowMs);
-    yield* this.hours.inherit(data.hours, nowMs);
+    const justFailed = data.states.filter(
+      ({ subject, isAvailable, since }) =>
+        subject === 'cache' && !isAvailable && since.timeMs > nowMs - LAG_MS,
+    );
+    yield* this.hours.inherit(data.hours, nowMs, new Set(justFailed.map(({ name }) => name)));
     const { resumedMs } = this.watched;
     const isUnsure = (timeMs: number): boolean =>
       timeMs >= resumedMs && timeMs < Math.min(resumedMs + UNSURE_MS, nowMs - LAG_MS);

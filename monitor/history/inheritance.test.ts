@@ -62,6 +62,16 @@ describe('a starting monitor', () => {
     assert.deepEqual(tm.changes().slice(2), ['300.9 down', '310 up']);
   });
 
+  it('counts an outage once that it inherits a moment before it sees it', () => {
+    const [old, tm] = [veteran(), started(300, 'up')];
+    old.sees(301.9, 'down');
+    for (const one of [old, tm]) one.until(302);
+    tm.inherit(old.lines());
+    tm.sees(302.1, 'down');
+    tm.sees(310, 'up');
+    assert.equal(tm.past().availability.day.outages, 2);
+  });
+
   it('drops its own verdicts that routers never got', () => {
     const [old, tm] = [veteran(), watcher('new')];
     tm.sees(300, 'down');
