@@ -14,6 +14,7 @@ export interface SnapshotsOptions {
   readonly userAgent: string;
   readonly log: Log;
   readonly onSnapshot: (received: ReceivedSnapshot) => void;
+  readonly trial?: TrafficOpsFeedOptions['trial'];
   readonly onFeedEvent?: TrafficOpsFeedOptions['onEvent'];
 }
 
@@ -42,10 +43,11 @@ export class Snapshots {
   }
 
   #feedOptions(): TrafficOpsFeedOptions {
-    const { settings, userAgent, log, onFeedEvent } = this.#options;
+    const { settings, userAgent, log, trial, onFeedEvent } = this.#options;
     return buildFeedOptions(settings(), {
       userAgent,
       log,
+      trial,
       onSnapshot: (snapshot) => this.#receive(snapshot),
       onEvent: onFeedEvent,
     });
@@ -55,7 +57,7 @@ export class Snapshots {
 /** Returns the options of the Traffic Ops feed for these settings. */
 export function buildFeedOptions(
   { monitor, ops }: Settings,
-  rest: Pick<TrafficOpsFeedOptions, 'userAgent' | 'log' | 'onSnapshot' | 'onEvent'>,
+  rest: Pick<TrafficOpsFeedOptions, 'userAgent' | 'log' | 'trial' | 'onSnapshot' | 'onEvent'>,
 ): TrafficOpsFeedOptions {
   return {
     ...rest,

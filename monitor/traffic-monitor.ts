@@ -6,9 +6,11 @@ import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
 import { CertificateFiles } from './distributed/sites/certificate-files.ts';
+import { isPolledLocally } from './health/cache-state.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Monitoring } from './monitoring.ts';
+import { snapshotTrial } from './pipeline/snapshot-trial.ts';
 import { ChangeNotifications, SITE_RECENT_MS } from './serve/change-notifications.ts';
 import { EventStream } from './serve/events.ts';
 import { readStaticPages, type StaticPages } from './serve/http/static-pages.ts';
@@ -84,6 +86,16 @@ export class TrafficMonitor {
       settings: () => this.#settings,
       userAgent: formatUserAgent(identity),
       log: logs.for('traffic-ops'),
+      trial: snapshotTrial({
+        userAgent: formatUserAgent(identity),
+        settings: () => this.#settings.monitor,
+        secureContext: () => this.#authorities.context,
+        stalls: this.monitoring.stalls,
+        isPolledHere: (cache) => {
+          const state = this.monitoring.states.get(cache);
+          return state !== undefined && isPolledLocally(state);
+        },
+      }),
       onSnapshot: (received) => this.monitoring.receive(received),
       onFeedEvent: (event) => this.monitoring.causes.feedEvent(event),
     });

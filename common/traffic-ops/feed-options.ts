@@ -1,9 +1,11 @@
+import { type CdnName, cdnName } from '../ids.ts';
 import type { Log } from '../log.ts';
 import type { Clock, Timers } from '../time.ts';
 import type { BackupDocuments, BackupPaths } from './backup-files.ts';
 import type { FeedEvent } from './feed-setbacks.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { Snapshot } from './monitoring.ts';
+import type { Trial } from './poll-trials.ts';
 import type { PollingProtocol } from './polling-protocols.ts';
 import type { Connection } from './session.ts';
 
@@ -37,8 +39,10 @@ export interface TrafficOpsFeedOptions {
   };
   /** The poll interval if Traffic Ops sets no `tm.polling.interval`. */
   readonly fallbackIntervalMs: number;
-  /** The time to hold back a snapshot that drops many caches. 0 disables the check. */
+  /** The time to hold back a snapshot that drops many caches. 0 disables all checks. */
   readonly shrinkHoldMs: number;
+  /** Tries a snapshot that changes how many caches are polled. Without it, such a snapshot applies untried. */
+  readonly trial?: Trial | undefined;
   /** Decides which caches monitors can poll; default: `both`. */
   readonly pollingProtocol?: PollingProtocol;
   /** True delivers the snapshot in force again for each one that is held back, even if no status changes. */
@@ -66,3 +70,7 @@ export interface TrafficOpsFeedOptions {
   /** Returns a number in [0, 1). Replaced in tests. */
   readonly random?: () => number;
 }
+
+/** Returns undefined if the options name no CDN. */
+export const configuredCdnOf = ({ configuredCdn }: TrafficOpsFeedOptions): CdnName | undefined =>
+  configuredCdn === '' ? undefined : cdnName(configuredCdn);

@@ -6,6 +6,7 @@ import { SnapshotRejected, TrafficOpsError } from './errors.ts';
 import { type FeedEvent, type RejectedSnapshot, Setbacks } from './feed-setbacks.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { CrConfigStats, Snapshot } from './monitoring.ts';
+import { PollTrials } from './poll-trials.ts';
 import { ShrinkGuard } from './shrink-guard.ts';
 
 /** The address that the Go monitor records in the history when it continues with its own copy. */
@@ -50,6 +51,7 @@ export class FeedState {
   readonly shrinkGuard = new ShrinkGuard();
   readonly setbacks: Setbacks;
   accepted: Accepted | undefined;
+  trials = new PollTrials();
   /** This monitor's CDN according to Traffic Ops. */
   confirmedCdn: CdnName | undefined;
   /** The logged-in client, if any. It may still use the previous credentials. */

@@ -1,8 +1,9 @@
-import { type CdnName, cdnName } from '../ids.ts';
 import { messageOf } from '../log.ts';
-import type { TrafficOpsFeedOptions } from './feed-options.ts';
+import { configuredCdnOf, type TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedRun } from './feed-run.ts';
 import { FeedState, type SnapshotHistoryEntry, type TrafficOpsStatus } from './feed-state.ts';
+import { pollSettingsHash } from './poll-changes.ts';
+import type { TriedSettings } from './poll-trials.ts';
 
 export type { TrafficOpsFeedOptions } from './feed-options.ts';
 export type { FeedEvent, RejectedSnapshot } from './feed-setbacks.ts';
@@ -59,6 +60,12 @@ export class TrafficOpsFeed {
     return this.#state.status(configuredCdnOf(this.#options));
   }
 
+  /** The newest poll settings that were tried or are in force, or null while there is no snapshot. */
+  get triedSettings(): TriedSettings | null {
+    const { trials, accepted } = this.#state;
+    return trials.last ?? (accepted ? { hash: pollSettingsHash(accepted.snapshot), failure: null } : null);
+  }
+
   /** Returns the recent fetches of the CDN snapshot, oldest first. */
   history(): readonly SnapshotHistoryEntry[] {
     return this.#state.history.entries();
@@ -77,8 +84,4 @@ export class TrafficOpsFeed {
       }
     });
   }
-}
-
-function configuredCdnOf(options: TrafficOpsFeedOptions): CdnName | undefined {
-  return options.configuredCdn === '' ? undefined : cdnName(options.configuredCdn);
 }

@@ -42,6 +42,14 @@ export interface GuardConditions {
   readonly pollingProtocol: PollingProtocol;
 }
 
+/** New poll settings have failed at caches that answer today. */
+export interface TrialFailure {
+  /** The estimated number of caches that would go down. */
+  readonly lost: number;
+  /** Names the settings, and a cache with its error. */
+  readonly reason: string;
+}
+
 export interface Hold {
   /** What the snapshot loses. */
   readonly reason: string;
@@ -56,8 +64,8 @@ export interface Hold {
  * half-restored database. If the removal is intended, waiting does no harm: monitors see that the caches are
  * down.
  *
- * If caches become unpollable, it waits until Traffic Ops is corrected. That is never intended: caches that
- * should not be polled are ONLINE or OFFLINE.
+ * If caches become unpollable or fail a trial, it waits until that is corrected. That is never intended: caches
+ * that should not be polled are ONLINE or OFFLINE.
  */
 export class ShrinkGuard {
   /** The time for which Traffic Ops has omitted the caches and when it last did, or null if it does not. */
@@ -78,17 +86,19 @@ export class ShrinkGuard {
   /**
    * Checks the latest snapshot from Traffic Ops. A long gap between responses counts only as one slow
    * response, because the database may still be under repair during an outage.
+   * @param failure the result of the snapshot's trial, if it has failed one
    * @returns the reason to hold the snapshot back, or undefined to accept it
    */
   problem(
     inForce: GuardedSnapshot | undefined,
     fresh: GuardedSnapshot,
     { holdMs, intervalMs, nowMs, pollingProtocol }: GuardConditions,
+    failure: TrialFailure | null = null,
   ): string | undefined {
     if (inForce === undefined || isSame(inForce, fresh)) return this.#accept();
     const losses = lossesOf(inForce, fresh, pollingProtocol);
-    const lost = losses.missing.length + losses.unpollable.length;
-    const isBroken = stopsPolls(losses);
+    const lost = losses.missing.length + losses.unpollable.length + (failure?.lost ?? 0);
+    const isBroken = failure !== null || stopsPolls(losses.unpollable.length, losses.polled);
     if (holdMs === 0 || !(isBroken || isMassLoss(lost, losses.total))) return this.#accept();
     const { forMs, lastMs } = this.#missing ?? { forMs: 0, lastMs: nowMs };
     const countedMs = Math.min(Math.max(0, nowMs - lastMs), Math.max(2 * intervalMs, SLOW_RESPONSE_MS));
@@ -97,11 +107,16 @@ export class ShrinkGuard {
     const leftMs = holdMs - this.#missing.forMs;
     if (leftMs <= 0) return this.#accept();
     this.#lost = lost;
-    this.#hold = { reason: describeLosses(losses), untilMs: isBroken ? null : nowMs + leftMs };
+    const reason = [describeLosses(losses), failure?.reason].filter(Boolean).join('; ');
+    this.#hold = { reason, untilMs: isBroken ? null : nowMs + leftMs };
+    const untilCorrected =
+      failure === null
+        ? 'until Traffic Ops is corrected; caches that monitors should not poll must be ONLINE or OFFLINE'
+        : 'until Traffic Ops is corrected, or the caches answer with the new settings';
     const end = isBroken
-      ? 'until Traffic Ops is corrected; caches that monitors should not poll must be ONLINE or OFFLINE'
+      ? untilCorrected
       : `until ${new Date(nowMs + leftMs).toISOString()}, or until Traffic Ops has them again`;
-    return `${describeLosses(losses)}: held back ${end}; to take a cache out meanwhile, use ADMIN_DOWN, which applies immediately; OFFLINE does not apply, because snapshots omit such caches; to use the whole snapshot now, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
+    return `${reason}: held back ${end}; to take a cache out meanwhile, use ADMIN_DOWN, which applies immediately; OFFLINE does not apply, because snapshots omit such caches; to use the whole snapshot now, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
   }
 
   /** Call when the latest snapshot is rejected for another reason. The hold timer keeps its value. */
@@ -139,12 +154,12 @@ export function lostPolls(
   protocol: PollingProtocol,
 ): string | undefined {
   const losses = lossesOf(inForce, fresh, protocol);
-  return stopsPolls(losses) ? describeLosses(losses) : undefined;
+  return stopsPolls(losses.unpollable.length, losses.polled) ? describeLosses(losses) : undefined;
 }
 
-/** One unpollable cache among several is no reason to hold back everything else. */
-const stopsPolls = ({ unpollable, polled }: Losses): boolean =>
-  unpollable.length > MAX_LOST_SHARE * polled && (unpollable.length > 1 || polled === 1);
+/** Returns true if too many of the polled caches fail. One among several is no reason to hold back everything else. */
+export const stopsPolls = (failing: number, polled: number): boolean =>
+  failing > MAX_LOST_SHARE * polled && (failing > 1 || polled === 1);
 
 /**
  * A cache that an operator has switched off is not lost, unless that happened while the snapshot was held

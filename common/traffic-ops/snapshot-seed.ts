@@ -5,6 +5,7 @@ import { gunzip } from 'node:zlib';
 import { messageOf } from '../log.ts';
 import { type BackupFiles, decodeBackup } from './backup-files.ts';
 import { GzippedDocument } from './gzipped-document.ts';
+import { pollChanges } from './poll-changes.ts';
 import type { PollingProtocol } from './polling-protocols.ts';
 import { lostPolls, RECENT_BACKUP_MS } from './shrink-guard.ts';
 
@@ -25,7 +26,7 @@ const MAX_DOCUMENT_BYTES = 512 * 1024 * 1024;
 /**
  * Copies the snapshot in `directory` to the backup files if those are missing, unreadable or older, so that a
  * monitor with an empty disk can start while Traffic Ops is down. Call it before anything else uses the
- * files. A seed that makes many caches unpollable does not replace recent backup files.
+ * files. A seed that changes how many caches are polled does not replace recent backup files.
  * @throws Error naming the file and the problem; the backup files are left unchanged
  */
 export async function seedBackupFiles(
@@ -50,7 +51,9 @@ export async function seedBackupFiles(
   const backup = await backups.load().catch(() => null);
   if (backup !== null && (backup.crConfig.stats.date ?? 0) >= date) return { kind: 'not needed' };
   const recent = await backups.loadSince(Date.now() - RECENT_BACKUP_MS);
-  if (recent !== null && lostPolls(recent, seed, protocol) !== undefined) return { kind: 'not needed' };
+  const isUntried =
+    recent !== null && (lostPolls(recent, seed, protocol) ?? pollChanges(recent, seed)) !== null;
+  if (isUntried) return { kind: 'not needed' };
   await backups.save({ crConfig, monitoring });
   return { kind: 'used', date };
 }
