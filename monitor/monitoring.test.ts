@@ -33,6 +33,7 @@ function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
     statistics: new Statistics(self, ignore),
     notReadyReason: () => null,
     trafficOpsProblem: () => null,
+    trafficOpsReach: () => ({ trafficOpsProblem: null, isSnapshotRejected: false, triedSettings: null }),
     onEvent: ignore,
     notifyPeers: ignore,
     onError: (_component, message) => errors.push(message),

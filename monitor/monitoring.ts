@@ -1,5 +1,7 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
+import type { Reach } from '../common/reach.ts';
 import { systemTimers } from '../common/time.ts';
+import type { Family } from '../common/traffic-ops/polling-protocols.ts';
 import { CauseRecorder } from './cause-recorder.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import { DistributedMode } from './distributed/distributed-mode.ts';
@@ -15,6 +17,7 @@ import { Links } from './links/links.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
+import { lostFamily } from './peers/lost-family.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
 import { HoldFile } from './pipeline/hold-file.ts';
 import { familiesOfHost } from './pipeline/host-families.ts';
@@ -41,6 +44,8 @@ export interface MonitoringOptions {
   readonly notReadyReason: () => string | null;
   /** Returns a lasting problem with Traffic Ops, or null if there is none. */
   readonly trafficOpsProblem: () => string | null;
+  /** Returns how the last request to Traffic Ops has ended. */
+  readonly trafficOpsReach: () => Omit<Reach, 'caches' | 'lostFamily'>;
   readonly onEvent: (event: AvailabilityEvent) => void;
   /** Called when other monitors should poll this one early. */
   readonly notifyPeers: () => void;
@@ -143,6 +148,7 @@ export class Monitoring {
           minimums: this.combined,
           members: this.peering.states,
           cdn: () => this.#latest?.snapshot.cdn ?? null,
+          reach: () => ({ ...options.trafficOpsReach(), lostFamily: this.lostFamily() }),
           stretch: () => this.stalls.stretch,
           sendPoll: (poll, done) => this.extraPolls.send(poll, done),
           checksOf: (cache) => this.extraPolls.checksOf(cache),
@@ -228,6 +234,15 @@ export class Monitoring {
     const reason = this.#gate.notReadyReason(scope);
     if (reason === null || this.states.isConfigured) return reason;
     return this.distributed?.sources.waitingReason ?? reason;
+  }
+
+  /** Returns the IP family over which all available caches of this monitor are down, or null. */
+  lostFamily(): Family | null {
+    return lostFamily(
+      this.states.sorted,
+      this.combined,
+      this.#options.settings().monitor.cachePollingProtocol,
+    );
   }
 
   /** Returns which group polls what, for `/api/monitor-groups`. */

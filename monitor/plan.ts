@@ -14,6 +14,7 @@ import {
 import { planVerdicts, type VerdictsPlan } from './distributed/verdicts-plan.ts';
 import { type CachePlan, missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
 import type { PeeringConfig } from './pipeline/peering.ts';
+import { slipWarnings } from './pipeline/slip-warnings.ts';
 import { planPeers } from './poll/peer-targets.ts';
 import type { PollTarget } from './poll/poll-targets.ts';
 import { pollingParameters } from './poll/polling-parameters.ts';
@@ -81,6 +82,7 @@ export function planMonitoring(input: PlanInput): Plan {
     warnings: [
       ...warnings,
       ...parameters.warnings,
+      ...slipWarnings(monitoring),
       ...missingFamilyWarnings(health.monitoredCaches, settings.cachePollingProtocol, hostFamilies),
       ...peerWarnings,
     ],

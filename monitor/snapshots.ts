@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { type Log, messageOf } from '../common/log.ts';
+import type { Reach } from '../common/reach.ts';
 import { BackupFiles } from '../common/traffic-ops/backup-files.ts';
 import { needsCrConfigServices } from '../common/traffic-ops/cr-config-services.ts';
 import { TrafficOpsFeed, type TrafficOpsFeedOptions } from '../common/traffic-ops/feed.ts';
@@ -26,6 +27,17 @@ export class Snapshots {
   constructor(options: SnapshotsOptions) {
     this.#options = options;
     this.feed = new TrafficOpsFeed(this.#feedOptions());
+  }
+
+  /** How the last request to Traffic Ops has ended, for the operator. */
+  get reach(): Omit<Reach, 'caches' | 'lostFamily'> {
+    const { status, triedSettings } = this.feed;
+    const { lastError, trafficOpsReachable, rejected } = status;
+    return {
+      trafficOpsProblem: lastError ?? (trafficOpsReachable ? null : 'it has not answered yet'),
+      isSnapshotRejected: trafficOpsReachable && rejected !== undefined,
+      triedSettings,
+    };
   }
 
   /** Logs in to Traffic Ops again, with the current settings. */

@@ -1,6 +1,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { monitorName } from '../common/ids.ts';
 import { messageOf, stackOf } from '../common/log.ts';
+import { hostsOfSite, listedSites } from '../common/sites/listed-sites.ts';
 import { checkReplacement } from '../common/traffic-ops/client-certificate.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
@@ -51,6 +52,10 @@ export class TrafficMonitor {
       site &&
       new CertificateFiles({
         settings: () => this.#settings.monitor.site ?? site,
+        hosts: () => {
+          const config = this.monitoring.applied?.snapshot.monitoring;
+          return config === undefined ? [] : hostsOfSite(listedSites(config).sites, site.name);
+        },
         log: logs.for('groups'),
         onChange: ({ pem }) => this.#serving.renewSiteCertificate(pem),
       });
@@ -73,6 +78,7 @@ export class TrafficMonitor {
       notReadyReason: () => this.notReadyReason(),
       // The last report omits the problem, because an older version in the same pod would leave it in the Lease.
       trafficOpsProblem: () => (this.#isDraining ? null : this.#snapshots.feed.status.lastingProblem),
+      trafficOpsReach: () => this.#snapshots.reach,
       onEvent,
       siteFiles: this.#siteFiles,
       notifyPeers: () => {

@@ -23,7 +23,7 @@ const randomCdns = 'monitor/distributed/verdicts/random-faults.test.ts';
 
 /** The other tests of the simulation. Each line shares a process, because the monitor's code takes long to warm up. */
 const simulatedScenarios = [
-  'monitor/distributed/verdicts/{evidence,outages,protection,scale-out,scenarios}.test.ts',
+  'monitor/distributed/verdicts/{evidence,mistakes,outages,protection,scale-out,scenarios}.test.ts',
   'monitor/distributed/{ownership/cut-off,ownership/make-before-break,ownership/takeovers,sites/scenarios,testing/simulation}.test.ts',
 ];
 

@@ -22,6 +22,14 @@ export interface CachegroupPlace {
   readonly coordinates: Coordinates | null;
 }
 
+/** Returns true for 0,0, which Traffic Ops sends for a cachegroup without coordinates. */
+export const isUnplaced = (coordinates: Coordinates | null): boolean =>
+  coordinates?.latitude === 0 && coordinates.longitude === 0;
+
+/** Returns the warning about a site or a group, such as `site "london"`, whose cachegroup `isUnplaced`. */
+export const unplacedWarning = (what: string, cachegroup: string): string =>
+  `${what} is at 0,0, so it may get cachegroups that are far away; Traffic Ops sends that for a cachegroup without coordinates: enter those of cachegroup "${cachegroup}", and take a snapshot`;
+
 /**
  * Distributes cachegroups as the Go monitor does. Groups take turns in the byte order of their names, and
  * each picks the closest remaining cachegroup, the first by name on a tie. Groups that already have

@@ -1,3 +1,4 @@
+import { isUnplaced, unplacedWarning } from '../assignment/closest.ts';
 import { cachegroupFinder } from '../assignment/listed-cachegroups.ts';
 import { type GroupName, groupName } from '../ids.ts';
 import { getOrCreate } from '../maps.ts';
@@ -5,7 +6,7 @@ import { withoutCredentials } from '../secrets.ts';
 import { byByteOrder } from '../strings.ts';
 import type { Coordinates, MonitoringConfig } from '../traffic-ops/monitoring.ts';
 import { SITE_PREFIX } from '../traffic-ops/parameters.ts';
-import { typedNames } from '../typed-names.ts';
+import { nameFinder, typedNames } from '../typed-names.ts';
 
 /** A site, as Traffic Ops lists it. Other sites treat it as one group of this name. */
 export interface Site {
@@ -42,10 +43,18 @@ export function listedSites(
     const coordinates = (cachegroup && config.cachegroups.get(cachegroup)) || null;
     if (coordinates === null) warnings.push(noPlace(parameter, typedName));
     const name = groupName(cachegroup ?? typedName);
+    if (isUnplaced(coordinates)) warnings.push(unplacedWarning(`site "${name}"`, name));
     const site = getOrCreate(found, name, () => ({ name, coordinates, urls: [] }));
     for (const url of urls) if (!site.urls.includes(url)) site.urls.push(url);
   }
   return { sites: [...found.values()].sort((a, b) => byByteOrder(a.name, b.name)), warnings };
+}
+
+/** Returns the hosts at which other sites reach a site. Its certificate must name them. */
+export function hostsOfSite(sites: readonly Site[], name: string): string[] {
+  const listed = nameFinder(sites.map((site) => site.name))(name);
+  const urls = sites.find((site) => site.name === listed)?.urls ?? [];
+  return [...new Set(urls.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, '')))];
 }
 
 /** Returns null unless the text is an https URL with nothing but a host and a port. */

@@ -50,6 +50,11 @@ describe('the split among sites', () => {
     assert.notEqual(west.hash, splitOf('West', SITES).hash);
   });
 
+  it('warns about a site at 0,0, which stands for no coordinates', () => {
+    const { warnings } = splitOf('West', SITES, { ...PLACES, east: 0 });
+    assert.match(String(warnings), /^site "east" is at 0,0, .*enter those of cachegroup "east"/);
+  });
+
   it('keeps its hash when only a URL changes', () => {
     const moved = { ...SITES, 'distributed_polling.site.east': 'https://other.test' };
     assert.equal(splitOf('West', moved).hash, splitOf('West', SITES).hash);

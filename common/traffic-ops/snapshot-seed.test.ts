@@ -58,6 +58,16 @@ describe('a snapshot seed', () => {
     });
   }
 
+  test('does not replace recent backup files if it polls the caches differently', async (t) => {
+    const { root, files, seed } = await setUp(t);
+    await files.save({
+      crConfig: new GzippedDocument(Buffer.from(crConfigText(99))),
+      monitoring: new GzippedDocument(Buffer.from(monitoring)),
+    });
+    await seed({ crConfig: crConfigText(100), monitoring: monitoring.replace('_astats', '_astat') });
+    assert.equal((await seedBackupFiles(root, files)).kind, 'not needed');
+  });
+
   test('may be in pieces', async (t) => {
     const { root, files } = await setUp(t);
     await writeFile(path.join(root, `${SEED_FILES.monitoring}.0`), gzipSync(monitoring));

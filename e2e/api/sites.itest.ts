@@ -296,6 +296,9 @@ describe(title, { skip: missing ?? false, timeout: 1_800_000 }, () => {
 
   step('an expired certificate is named as such on both sides', async () => {
     sites.setCertificate('new-york', authority.issue('new-york', { days: -1 }));
+    // Running monitors would keep the valid one.
+    const { pods } = sites.cluster('new-york');
+    for (const { name } of pods.all) await pods.restart(name);
     const own = await sites
       .cluster('new-york')
       .ground.untilReason('main', 'SitesReachable', 'CertificateInvalid', LIMIT_MS);

@@ -230,6 +230,12 @@ it('certificates are renewed without a restart, and bad ones are named', options
   await untilErrors(null, null);
 
   fleet.install('tokyo', fleet.authority.issue('tokyo', { days: -1 }));
+  await until('the refusal', () =>
+    /expired on .* stays in use/.test(`${tokyo.child?.stdout}${tokyo.child?.stderr}`),
+  );
+  await untilErrors(null, null);
+  await fleet.kill([tokyo]);
+  await fleet.start([tokyo]);
   await untilErrors(
     'certificate: its certificate has expired, or its CA has',
     "certificate: it refuses this site's certificate, which has expired, or its CA has",

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
+import { type MonitorChild, MonitorFolder } from '../../monitor/testing/monitor-child.ts';
+import { httpServer } from '../../monitor/testing/servers.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
 test('a new snapshot without polling URL takes no cache down, but an operator can still switch one off', async (t) => {
@@ -49,4 +50,49 @@ test('a new snapshot without polling URL takes no cache down, but an operator ca
   const config = JSON.parse((await folder.get('/api/monitor-config')).text);
   assert.equal(config.TrafficServer[off].status, 'ADMIN_DOWN');
   assert.equal((await folder.get('/publish/CrConfig')).text, routersDocument);
+});
+
+test('a snapshot whose service URL the caches refuse is held back, also after a restart, until they answer it', async (t) => {
+  const cdn = await SimulatedCdn.start({
+    world: {
+      edges: 4,
+      cachegroups: 2,
+      intervals: { health: 300, trafficOps: 500 },
+      profile: { connectionTimeoutMs: 60_000 },
+    },
+  });
+  t.after(() => cdn.close());
+  let status = 404;
+  const { port } = await httpServer(t, (_, response) => void response.writeHead(status).end());
+  const folder = await MonitorFolder.create(t, cdn);
+  folder.write({ monitor: { log_location_warning: 'stdout' } });
+  const first = folder.start(t);
+  await folder.untilOpen(first);
+  const { content } = cdn.trafficOps;
+  const service = { 'health.service.url': `http://127.0.0.1:${port}/cache_health` };
+  const profiles = content.monitoring.profiles.map((one) => ({
+    ...one,
+    parameters: { ...one.parameters, ...service },
+  }));
+  cdn.trafficOps.replace({ ...content, monitoring: { ...content.monitoring, profiles } });
+  const isApplied = async () =>
+    (await folder.get('/metrics')).text.includes('\ntm_snapshot_held_back_caches 0');
+
+  const expectHold = async (child: MonitorChild): Promise<void> => {
+    await until('the hold', () =>
+      /changes health.service.url, and then 4 of 4 .*404.*held back/.test(child.stdout),
+    );
+    await folder.untilOpen(child);
+    assert.deepEqual(
+      Object.values(await folder.states()).filter(({ isAvailable }) => !isAvailable),
+      [],
+    );
+    assert.equal(await isApplied(), false);
+  };
+  await expectHold(first);
+  first.signal('SIGTERM');
+  await first.ended;
+  await expectHold(folder.start(t));
+  status = 204;
+  await until('the snapshot applies', isApplied);
 });

@@ -2,12 +2,15 @@ import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
 import { messageOf } from '../../common/log.ts';
 import { certificatesIn } from '../../common/pem.ts';
+import { hostsOfSite, listedSites } from '../../common/sites/listed-sites.ts';
+import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { CheckArguments } from '../config/arguments.ts';
 import { readClientCertificate } from '../config/credential-files.ts';
 import type { MonitorSettings, OpsSettings, SiteSettings } from '../config/settings.ts';
 import { readText } from '../config/text-file.ts';
 import { CertificateFiles } from '../distributed/sites/certificate-files.ts';
-import { oneLine } from '../links/certificate.ts';
+import { hostsProblem, oneLine } from '../links/certificate.ts';
+import { handshakeProblem } from '../links/handshake.ts';
 import { readCertificate } from '../serve/http/listeners.ts';
 import type { Report } from './report.ts';
 
@@ -70,7 +73,8 @@ async function checkSite(site: SiteSettings, args: CheckArguments, report: Repor
   const name = `"site_cert_file" ${site.certFile}`;
   try {
     await files.start();
-    const { expires, problem } = files.current.status(Date.now());
+    const { expires, problem: known } = files.current.status(Date.now());
+    const problem = known ?? (await handshakeProblem(files.current.pem));
     if (problem === null) reportExpiry(name, new Date(expires), report);
     else
       reportProblem(
@@ -84,6 +88,29 @@ async function checkSite(site: SiteSettings, args: CheckArguments, report: Repor
   } finally {
     files.stop();
   }
+}
+
+/** Checks that the site's certificate names the hosts of its URLs, which only the snapshot has. */
+export async function checkSiteHosts(
+  site: SiteSettings,
+  { monitoring }: Snapshot,
+  report: Report,
+): Promise<void> {
+  const files = new CertificateFiles({ settings: () => site, log: report.log, onChange: () => {} });
+  // Files that cannot be read have been reported already.
+  const certificate = await files.start().then(
+    () => files.current,
+    () => null,
+  );
+  files.stop();
+  const hosts = hostsOfSite(listedSites(monitoring).sites, site.name);
+  const missing = certificate?.missingHosts(hosts) ?? [];
+  if (missing.length === 0) return;
+  const problem = `"site_cert_file" ${site.certFile}: ${hostsProblem(missing)}`;
+  if (missing.length < hosts.length)
+    report.warn(`${problem}; other sites refuse it if that leads to this monitor`);
+  else
+    report.fail('files', `${problem}; other sites refuse it; replace it, or correct the URL in Traffic Ops`);
 }
 
 /** Clients may find another path than the one through an outdated CA, so only the first certificate can fail. */

@@ -15,10 +15,11 @@ import { type Plan, planMonitoring } from '../plan.ts';
 import { DeliveryServiceLookup, deliveryServiceHosts } from '../stats/delivery-service-lookup.ts';
 import { checkAssignment } from './assignment.ts';
 import { checkCaches } from './caches.ts';
-import { checkMonitorCertificates, checkOpsCertificates } from './certificates.ts';
+import { checkMonitorCertificates, checkOpsCertificates, checkSiteHosts } from './certificates.ts';
 import { checkListeners } from './listeners.ts';
 import { checkCredentialsDir, checkMonitorLocations } from './locations.ts';
 import { parameterWarnings } from './parameters.ts';
+import { protectionLines } from './protections.ts';
 import { Report } from './report.ts';
 import { type CheckedSettings, checkSettingsFiles } from './settings-files.ts';
 import { fallbackSnapshot, storedSnapshots, warnIfHeldBack } from './stored-snapshot.ts';
@@ -55,6 +56,7 @@ async function check(args: CheckArguments, options: CheckOptions, report: Report
   const assignment = await checkAssignment({ ...options, settings: monitor, self, isFilesOnly }, report);
   if (args.depth === 'files' || !settings.isValid) return;
   const snapshot = await findSnapshot(settings, options, report);
+  if (snapshot !== null && monitor.site !== null) await checkSiteHosts(monitor.site, snapshot, report);
   const plan = snapshot && (await checkPlan(snapshot, settings, assignment, report));
   if (plan !== null && args.depth === 'caches')
     await checkCaches(plan, { self, userAgent: options.userAgent, showsAll: args.showsAll }, report);
@@ -130,6 +132,7 @@ async function checkPlan(
       ...{ settings: settings.monitor, self: monitorName(shortHostname(settings)) },
     });
     report.warnByProfile([...plan.warnings, ...quorumWarnings(plan)]);
+    for (const line of protectionLines(plan.caches.health.monitoredCaches)) report.note(line);
     failIfNoneIsPollable(plan, report);
     return plan;
   } catch (error) {

@@ -6,7 +6,7 @@ import { makeChain } from '../../common/testing/certificate-chain.ts';
 import { PlantedSecrets } from '../../common/testing/planted-secrets.ts';
 import { hasOpenssl, SiteAuthority, writeSiteCertificate } from '../../sim/sites/certificates.ts';
 import { MonitorFolder } from '../testing/monitor-child.ts';
-import { assertFindings, check } from './testing/checking.ts';
+import { assertFindings, check, smallCdn } from './testing/checking.ts';
 
 const checkFiles = (folder: Parameters<typeof check>[0]) => check(folder, ['--files-only']);
 
@@ -121,6 +121,25 @@ describe('the check of certificates', { skip: !hasOpenssl() && 'openssl is missi
     assertFindings(await checkWith({ ...good, site_ca_file: expired.site_cert_file }), 2, [
       /"site_cert_file" .*untrusted/,
       /^warning: "cache_polling_ca_file" .*expired on/,
+    ]);
+  });
+
+  test('finds what would make another site refuse the certificate', async (t) => {
+    const monitorParameters = { 'distributed_polling.site.london': 'https://a.test,https://b.test' };
+    const { folder } = await smallCdn(t, { world: { monitorParameters } });
+    const authority = new SiteAuthority();
+    const checkWith = (options: Parameters<SiteAuthority['issue']>[1]) => {
+      folder.write({
+        monitor: { site: 'London', ...writeSiteCertificate(folder.path, authority.issue('a', options)) },
+      });
+      return check(folder);
+    };
+    const names = 'DNS:a.test,DNS:b.test';
+    assertFindings(await checkWith({ names }), 0, []);
+    assertFindings(await checkWith({ names: 'DNS:a.test' }), 0, [/^warning: .*names lack b.test,/]);
+    assertFindings(await checkWith({ names: 'DNS:c.test' }), 2, [/^error: .*names lack a.test and b.test,/]);
+    assertFindings(await checkWith({ names, more: 'keyUsage=critical,cRLSign' }), 2, [
+      /other sites refuse it/,
     ]);
   });
 

@@ -13,6 +13,7 @@ import {
 } from '../testing/configs.ts';
 import { parameterWarnings } from './parameters.ts';
 import { Report } from './report.ts';
+import { check, smallCdn } from './testing/checking.ts';
 
 const warningsOf = (parts: ConfigParts): string =>
   [
@@ -76,4 +77,18 @@ describe('parameters without effect', () => {
       'warning: other',
     ]);
   });
+});
+
+test('the check prints the protections in force, and likely slips', async (t) => {
+  const profile = { parameters: { 'health.fall': 3, 'health.hold.max.ms': 300 } };
+  const { folder } = await smallCdn(t, {
+    world: { profile, monitorParameters: { 'health.min.available.percent': 50 } },
+  });
+  const output = (await check(folder)).lines.join('\n');
+  assert.match(
+    output,
+    /^note: protections of 1 profile .*: health.fall 3, health.hold.max.ms 300; off: health.min.available.percent, health.rise,/m,
+  );
+  assert.match(output, /^note: protections of the monitors' profile, .*: health.min.available.percent 50$/m);
+  assert.match(output, /^warning: .*health.hold.max.ms means 300 milliseconds/m);
 });

@@ -210,7 +210,7 @@ export const MONITOR_KEYS = {
   }),
   snapshot_shrink_hold_ms: milliseconds(SHRINK_HOLD_MS, {
     meaning:
-      'Time to [hold back](traffic-ops.md) a snapshot that drops many caches. 0 disables this, and the check for unpollable caches.',
+      'Time to [hold back](traffic-ops.md) a snapshot that drops many caches. 0 disables this, the check for unpollable caches, and the trial.',
     isNew: true,
   }),
   stat_buffer_interval_ms: milliseconds(0, {

@@ -346,7 +346,7 @@ export class DistributedMode {
     const document = this.sources.current?.document;
     if (document === undefined) return null;
     const appliedRevision = this.#assignment?.document.revision;
-    const { states, notReadyReason, trafficOpsProblem } = this.#options;
+    const { states, notReadyReason, trafficOpsProblem, reach } = this.#options;
     return {
       cdn: document.cdn,
       group: document.group,
@@ -356,6 +356,7 @@ export class DistributedMode {
       ...(this.#sites && { site: this.#sites.status(Date.now()) }),
       notReadyReason: notReadyReason(),
       trafficOpsProblem: trafficOpsProblem(),
+      reach: { ...reach(), caches: this.verdicts.cacheReach() },
     };
   }
 

@@ -1,4 +1,5 @@
 import type { CdnName, MonitorName } from '../../common/ids.ts';
+import type { Reach } from '../../common/reach.ts';
 import type { Settings } from '../config/settings.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
@@ -30,6 +31,8 @@ export interface DistributedOptions
   readonly cdn: () => CdnName | null;
   readonly notReadyReason: () => string | null;
   readonly trafficOpsProblem: () => string | null;
+  /** Returns the parts of the report for the operator that do not come from the verdicts. */
+  readonly reach: () => Omit<Reach, 'caches'>;
   readonly onEvent: (event: AvailabilityEvent) => void;
   readonly onError: (component: string, message: string) => void;
   /** Called with internal errors. */

@@ -61,6 +61,10 @@ export const protectionOf = (
   isEdge: boolean,
 ): Protection | undefined => readProfile(profile, config)[isEdge ? 'edge' : 'other'];
 
+/** Returns the parameters of the caches' profiles, each with its value, or with null if its rule is off. */
+export const protectionValues = (protection: Protection): (readonly [ProtectionParameter, number | null])[] =>
+  PARAMETERS.map(([name, key]) => [name, protection[key] === NO_PROTECTION[key] ? null : protection[key]]);
+
 /** Returns a warning for each value that is ignored. */
 export function protectionWarnings(config: MonitoringConfig): readonly string[] {
   const warnings: string[] = [];

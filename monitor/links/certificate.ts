@@ -1,4 +1,5 @@
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
 import { certificatesIn } from '../../common/pem.ts';
 import type { CertificateStatus } from '../../common/sites/site-status.ts';
 
@@ -37,10 +38,22 @@ export class SiteCertificate {
     this.#chain = last < 0 ? own : [...signed, ...signed.slice(-1).flatMap((one) => issuerOf(one) ?? [])];
   }
 
-  /** @param nowMs ms since the epoch */
-  status(nowMs: number): CertificateStatus {
+  /**
+   * @param nowMs ms since the epoch
+   * @param hosts those of the site's URLs. One is enough, because each monitor may have a certificate of its own.
+   */
+  status(nowMs: number, hosts: readonly string[] = []): CertificateStatus {
     const expires = timeText(Math.min(...this.#chain.map(expiryMs)));
-    return { expires, problem: this.#problem(nowMs) };
+    const isForNone = hosts.length > 0 && this.missingHosts(hosts).length === hosts.length;
+    return { expires, problem: this.#problem(nowMs) ?? (isForNone ? hostsProblem(hosts) : null) };
+  }
+
+  /** Returns the hosts that the certificate does not name. */
+  missingHosts(hosts: readonly string[]): string[] {
+    const [own] = this.#chain;
+    const isNamed = (host: string): boolean =>
+      (isIP(host) === 0 ? own?.checkHost(host.replace(/\.$/, '')) : own?.checkIP(host)) !== undefined;
+    return hosts.filter((host) => !isNamed(host));
   }
 
   #problem(nowMs: number): string | null {
@@ -56,6 +69,10 @@ export class SiteCertificate {
     return isForBoth ? null : 'it must have the usages "server auth" and "client auth"';
   }
 }
+
+/** The problem of a certificate that lacks these hosts of its site's URLs. */
+export const hostsProblem = (hosts: readonly string[]): string =>
+  `its alternative names lack ${hosts.join(' and ')}, which the site's URL has`;
 
 /** OpenSSL's auxiliary trust settings, in DER: trusted for both of `USAGES`. */
 const TRUST = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex');

@@ -25,9 +25,10 @@ export class SiteAuthority {
   /**
    * @param names the alternative names, such as `IP:127.0.0.1,DNS:london.test`
    * @param days -1 gives a certificate that has expired
+   * @param more further extensions, one per line
    */
-  issue(site: string, { names = 'IP:127.0.0.1', days = 90 } = {}): SiteCertificate {
-    const extensions = `subjectAltName=${names}\nextendedKeyUsage=serverAuth,clientAuth`;
+  issue(site: string, { names = 'IP:127.0.0.1', days = 90, more = '' } = {}): SiteCertificate {
+    const extensions = `subjectAltName=${names}\nextendedKeyUsage=serverAuth,clientAuth\n${more}`;
     return { ...sign(site, extensions, days, { cert: this.cert, key: this.#key }), ca: this.cert };
   }
 }

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cachegroupName, cdnName, monitorName, profileName } from '../../../common/ids.ts';
 import type { MonitoringConfig, MonitorServer } from '../../../common/traffic-ops/monitoring.ts';
 import { cacheServer, monitoringConfig } from '../../testing/configs.ts';
-import { assignmentOfSnapshot } from './from-snapshot.ts';
+import { assignmentOfSnapshot, computeAssignment } from './from-snapshot.ts';
 
 const monitor = (name: string, cachegroup: string, status = 'ONLINE'): MonitorServer => ({
   name: monitorName(name),
@@ -64,6 +64,16 @@ describe('the assignment that follows from the Traffic Monitors of a snapshot', 
   it('is the same for every monitor, except for the own group', () => {
     const config = configOf([monitor('tm-1', 'paris'), monitor('tm-3', 'berlin')]);
     assert.deepEqual(assignmentFor(config, 'tm-1').groups, assignmentFor(config, 'tm-3').groups);
+  });
+
+  it('warns about a group at 0,0, unless it is the only one', () => {
+    const cachegroups = new Map([...places, [cachegroupName('nowhere'), { latitude: 0, longitude: 0 }]]);
+    const warningsWith = (...others: readonly MonitorServer[]): string => {
+      const config = { ...configOf([monitor('tm-1', 'nowhere'), ...others]), cachegroups };
+      return String(computeAssignment(cdnName('cdn-1'), config, monitorName('tm-1')).warnings);
+    };
+    assert.match(warningsWith(monitor('tm-2', 'paris')), /^group "nowhere" is at 0,0/);
+    assert.equal(warningsWith(), '');
   });
 
   it('counts only monitors with the status of this one', () => {

@@ -1,4 +1,4 @@
-import { assignClosest } from '../../../common/assignment/closest.ts';
+import { assignClosest, isUnplaced, unplacedWarning } from '../../../common/assignment/closest.ts';
 import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
 import { listedCachegroups } from '../../../common/assignment/listed-cachegroups.ts';
 import {
@@ -129,7 +129,10 @@ function cachegroupsOf(
       [...(byGroup.get(group) ?? []), ...taken].sort(byByteOrder),
     ]),
   );
-  return { polled, warnings };
+  const unplaced = takers
+    .filter(({ coordinates }) => groups.length > 1 && free.length > 0 && isUnplaced(coordinates))
+    .map(({ name }) => unplacedWarning(`group "${name}"`, name));
+  return { polled, warnings: [...warnings, ...unplaced] };
 }
 
 const noGroup = (parameter: string): string =>

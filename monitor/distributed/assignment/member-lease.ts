@@ -3,6 +3,7 @@ import type { CallOptions, KubeApi } from '../../../common/kube/api.ts';
 import { AbandonedError, isNotFound } from '../../../common/kube/api-error.ts';
 import { LEASES, type Lease, labelValue, microTime, type ObjectMeta } from '../../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import type { Reach } from '../../../common/reach.ts';
 import type { SiteStatus } from '../../../common/sites/site-status.ts';
 import { type Clock, monotonicClock, systemClock } from '../../../common/time.ts';
 
@@ -100,7 +101,8 @@ export class MemberLease {
     if (current === null) return;
     const spec = leaseSpec(holder, leaseMs, wallNow());
     const { labels, annotations } = reportMeta(current);
-    const metadata = { labels, annotations: { ...annotations, ...this.#pathAnnotations(current) } };
+    const reach = current.reach && { [`${PREFIX}/reach`]: reachText(current.reach, holder) };
+    const metadata = { labels, annotations: { ...annotations, ...reach, ...this.#pathAnnotations(current) } };
     try {
       await api.mergePatch(LEASES, { namespace, name }, { metadata, spec }, call);
     } catch (error) {
@@ -144,6 +146,7 @@ export interface MemberReport {
    * begun.
    */
   readonly trafficOpsProblem: string | null;
+  readonly reach?: Reach;
 }
 
 const PREFIX = 'trafficcontrol.cdn';
@@ -185,6 +188,12 @@ function siteText(site: SiteStatus | null): string {
   const others = site.others.map((other) => ({ ...other, error: other.error && truncate(other.error) }));
   return JSON.stringify({ ...site, takenOver: site.takenOver.slice(0, MAX_LISTED_CACHEGROUPS), others });
 }
+
+/** It names its holder, because an older monitor would leave it behind after a rollback. */
+const reachText = (reach: Reach, holder: string): string =>
+  JSON.stringify({ holder, ...reach }, (_, value: unknown) =>
+    typeof value === 'string' ? truncate(value) : value,
+  );
 
 /** Returns a JSON list of the first names that fit. */
 function limitedList(cachegroups: readonly CachegroupName[]): string {

@@ -1,21 +1,24 @@
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { makeChain } from '../../../common/testing/certificate-chain.ts';
+import { until } from '../../../common/testing/waiting.ts';
 import { hasOpenssl, SiteAuthority, writeSiteCertificate } from '../../../sim/sites/certificates.ts';
 import { SiteCertificate, type SitePem } from '../../links/certificate.ts';
-import { CertificateFiles } from './certificate-files.ts';
+import { CertificateFiles, type CertificateFilesOptions } from './certificate-files.ts';
 
 const skip = !hasOpenssl() && 'openssl is missing: apt-get install openssl';
 const DAY_MS = 86_400_000;
 
-function filesOf(t: TestContext, pem: SitePem) {
+function filesOf(t: TestContext, pem: SitePem, more: Pick<CertificateFilesOptions, 'hosts' | 'now'> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'site-'));
   const paths = writeSiteCertificate(folder, pem);
   const seen = { errors: [] as string[], changes: 0 };
   const files = new CertificateFiles({
+    ...more,
     settings: () => ({
       certFile: paths.site_cert_file,
       keyFile: paths.site_key_file,
@@ -50,6 +53,61 @@ describe("a site's certificate files", { skip }, () => {
     writeSiteCertificate(folder, next);
     for (let check = 0; check < 2; check++) await files.check();
     assert.deepEqual([files.current.pem.cert, seen.changes], [next.cert, 1]);
+  });
+
+  const unusable: [what: string, issue: (authority: SiteAuthority) => SitePem, problem: RegExp][] = [
+    ['has expired', (ca) => ca.issue('london', { days: -1 }), /it expired on/],
+    [
+      'is from another CA',
+      (ca) => ({ ...new SiteAuthority('other').issue('london'), ca: ca.cert }),
+      /untrusted/,
+    ],
+    ['is for another host', (ca) => ca.issue('london', { names: 'DNS:paris.test' }), /names lack 127.0.0.1/],
+    [
+      'may not sign',
+      (ca) => ca.issue('london', { more: 'keyUsage=critical,cRLSign' }),
+      /it (lacks|fails|is invalid)/,
+    ],
+  ];
+  for (const [what, issue, problem] of unusable)
+    it(`keep a working certificate if its replacement ${what}`, async (t) => {
+      const authority = new SiteAuthority();
+      const { folder, files, seen, start } = filesOf(t, authority.issue('london'), {
+        hosts: () => ['127.0.0.1'],
+      });
+      await start();
+      writeSiteCertificate(folder, issue(authority));
+      for (let check = 0; check < 3; check++) await files.check();
+      assert.deepEqual([seen.changes, seen.errors.length], [0, 1]);
+      assert.match(seen.errors[0] ?? '', problem);
+    });
+
+  it('switch to a certificate when it becomes valid', async (t) => {
+    const authority = new SiteAuthority();
+    const old = authority.issue('london');
+    const startOf = ({ cert }: SitePem): number => new X509Certificate(cert).validFromDate.getTime();
+    let [next, nowMs] = [old, startOf(old)];
+    await until('a certificate of a later second', () => {
+      next = authority.issue('london');
+      return startOf(next) > nowMs;
+    });
+    const { folder, files, seen, start } = filesOf(t, old, { now: () => nowMs });
+    await start();
+    writeSiteCertificate(folder, next);
+    for (let check = 0; check < 2; check++) await files.check();
+    assert.match(seen.errors.join(), /not valid before .* the last good certificate stays in use/);
+    nowMs = startOf(next);
+    await files.check();
+    assert.deepEqual([files.current.pem.cert, seen.changes], [next.cert, 1]);
+  });
+
+  it('take any replacement for a certificate that does not work', async (t) => {
+    const authority = new SiteAuthority();
+    const { folder, files, seen, start } = filesOf(t, authority.issue('london', { days: -1 }));
+    await start();
+    writeSiteCertificate(folder, authority.issue('london', { days: -1 }));
+    await files.check();
+    assert.equal(seen.changes, 1);
   });
 
   it('work as Windows saves them', async (t) => {

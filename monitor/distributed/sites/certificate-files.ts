@@ -1,11 +1,16 @@
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
 import type { SiteSettings } from '../../config/settings.ts';
 import { readText } from '../../config/text-file.ts';
-import { SiteCertificate } from '../../links/certificate.ts';
+import { hostsProblem, SiteCertificate } from '../../links/certificate.ts';
+import { handshakeProblem } from '../../links/handshake.ts';
 
 export interface CertificateFilesOptions {
   /** A reload may change the paths. */
   readonly settings: () => Pick<SiteSettings, 'certFile' | 'keyFile' | 'caFile'>;
+  /** Returns the hosts in this site's URLs, as far as they are known. */
+  readonly hosts?: () => readonly string[];
+  /** Returns ms since the epoch. Replaced in tests. */
+  readonly now?: () => number;
   readonly log: Log;
   readonly onChange: (current: SiteCertificate) => void;
 }
@@ -41,7 +46,7 @@ export class CertificateFiles {
     clearInterval(this.#timer);
   }
 
-  /** Switches to new content. Never rejects. */
+  /** Switches to new content, unless other sites would refuse it and accept the one in use. Never rejects. */
   async check(): Promise<void> {
     const { log, onChange } = this.#options;
     try {
@@ -57,7 +62,7 @@ export class CertificateFiles {
       const problem = messageOf(error);
       // The first failure may only mean that one file is new and the next not yet.
       if (problem === this.#problem && this.#throttle.shouldLog('files', problem, performance.now()))
-        log.error(`${problem}; the last good certificate stays in use; correct the files`);
+        log.error(`${problem}; the last good certificate stays in use until the files are usable`);
       this.#problem = problem;
     }
   }
@@ -74,13 +79,17 @@ export class CertificateFiles {
     this.#options.log.warning(message);
   }
 
+  /** @throws Error if the files cannot be used, or must not replace the certificate in use */
   async #read(): Promise<boolean> {
     const { certFile, keyFile, caFile } = this.#options.settings();
     try {
       const [cert, key, ca] = await Promise.all([readText(certFile), readText(keyFile), readText(caFile)]);
       const texts = JSON.stringify([cert, key, ca]);
       if (texts === this.#texts) return false;
-      this.#current = new SiteCertificate({ cert, key, ca });
+      const next = new SiteCertificate({ cert, key, ca });
+      const problem = this.#current && (await this.#replacementProblem(this.#current, next));
+      if (problem !== null) throw new Error(`other sites would refuse it: ${problem}`);
+      this.#current = next;
       this.#texts = texts;
       return true;
     } catch (error) {
@@ -88,5 +97,16 @@ export class CertificateFiles {
         `the site's certificate cannot be loaded from ${certFile}, ${keyFile} and ${caFile}: ${messageOf(error)}`,
       );
     }
+  }
+
+  /** Returns null if `next` works, or if the certificate in use does not work either. */
+  async #replacementProblem(inUse: SiteCertificate, next: SiteCertificate): Promise<string | null> {
+    const { now = Date.now } = this.#options;
+    const hosts = this.#options.hosts?.() ?? [];
+    const problemOf = async (one: SiteCertificate): Promise<string | null> =>
+      one.status(now(), hosts).problem ?? (await handshakeProblem(one.pem));
+    const dropped = next.missingHosts(hosts).filter((host) => inUse.missingHosts([host]).length === 0);
+    const problem = (await problemOf(next)) ?? (dropped.length > 0 ? hostsProblem(dropped) : null);
+    return problem === null || (await problemOf(inUse)) !== null ? null : problem;
   }
 }

@@ -1,5 +1,6 @@
 import type { AssignedGroup, Failover } from '../../../common/assignment/document.ts';
 import type { Log } from '../../../common/log.ts';
+import { hostsOfSite } from '../../../common/sites/listed-sites.ts';
 import type { OtherSite, SiteStatus } from '../../../common/sites/site-status.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { siteOfGroup } from '../../links/site-names.ts';
@@ -41,7 +42,7 @@ export class Sites {
       name: split.own,
       listed: split.isListed,
       split: split.hash,
-      certificate: this.#options.siteFiles.current.status(nowMs),
+      certificate: this.#options.siteFiles.current.status(nowMs, hostsOfSite(split.sites, split.own)),
       takenOver: this.#failovers.flatMap(({ cachegroup, standIn }) =>
         standIn === OWN_SITE ? cachegroup : [],
       ),

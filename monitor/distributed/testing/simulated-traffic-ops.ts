@@ -89,7 +89,7 @@ export class SimulatedTrafficOps {
       trafficServers: this.#servers(snapshot),
       trafficMonitors: mode === 'reference' ? [] : monitors,
       cacheGroups: places,
-      profiles: [{ name: 'EDGE', type: 'EDGE', parameters: this.#cacheParameters() }],
+      profiles: [{ name: 'EDGE', type: 'EDGE', parameters: this.#cacheParameters(snapshot) }],
       deliveryServices: SERVICES.map((xmlId) => ({
         ...{ xmlId, status: 'REPORTED', type: 'HTTP', totalKbpsThreshold: SERVICE_LIMIT_KBPS },
         hostRegexes: [`.*\\.${xmlId}\\..*`],
@@ -98,10 +98,10 @@ export class SimulatedTrafficOps {
     };
   }
 
-  #cacheParameters(): object {
+  #cacheParameters({ pollingPath = '/_astats' }: SimulatedSnapshot): object {
     const { format, timeoutMs, protection, hasServiceUrl, hasStatPolls, queryTimeMs } = this.#world.rules;
     return {
-      'health.polling.url': 'http://${hostname}/_astats?application=&inf.name=${interface_name}',
+      'health.polling.url': `http://\${hostname}${pollingPath}?application=&inf.name=\${interface_name}`,
       'health.polling.format': format,
       'health.connection.timeout': timeoutMs,
       'history.count': 5,

@@ -43,6 +43,8 @@ export interface SimulatedSnapshot {
   readonly statuses: ReadonlyMap<string, 'ADMIN_DOWN' | 'ONLINE' | 'missing'>;
   /** The new cachegroups of the caches that have moved. */
   readonly moves?: ReadonlyMap<string, string>;
+  /** The path in `health.polling.url`. Caches send their payload only for those that begin with the default. */
+  readonly pollingPath?: string;
 }
 
 export interface World {

@@ -1,6 +1,7 @@
 import type { CachegroupName, CacheName, CdnName, GroupName } from '../../../common/ids.ts';
 import { cdnName, groupName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import type { CacheReach } from '../../../common/reach.ts';
 import { stableHash } from '../../../common/strings.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isOlderVerdict, OlderMonitors } from '../../compat/older-monitors.ts';
@@ -8,6 +9,7 @@ import { isPolledLocally } from '../../health/cache-state.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { PollReview, Response } from '../../pipeline/poll-review.ts';
 import { PathTime } from '../../poll/path-time.ts';
+import { cacheReach, showsReach } from './cache-reach.ts';
 import { CheckRequests } from './check-requests.ts';
 import { Checker } from './checker.ts';
 import { Checks } from './checks.ts';
@@ -173,6 +175,7 @@ export class CdnVerdicts implements PollReview {
     const address = this.#addressOf(poll.cache, family);
     if (address === undefined || this.#config === null) return;
     this.#recordResponse(address, { response, durationMs }, outcome.kind === 'sample', poll.monotonicMs);
+    address.isReached ||= showsReach(address.cache.state.monitored, poll);
     const result = scheduledResult(address, poll, this.#config);
     if (result !== null) this.#own.record(address, { ...result, isScheduled: true, response, durationMs });
     else if (outcome.kind === 'sample' && poll.poller === 'health') this.#own.forgetFailures(address);
@@ -250,6 +253,11 @@ export class CdnVerdicts implements PollReview {
     return this.#observers.unreachableFrom(
       heard.filter((one) => (group ? one.group === group : one === this.#self)),
     );
+  }
+
+  /** Compares this monitor's polls with those of the others. It visits every cache. */
+  cacheReach(): CacheReach {
+    return cacheReach(this.#caches.all, this.#self);
   }
 
   get knowledge(): Knowledge {

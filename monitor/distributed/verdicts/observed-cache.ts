@@ -68,6 +68,8 @@ export class Address {
   eventMs = NEVER;
   /** This monitor's own latest observation, which may have expired. */
   own: Observation | null = null;
+  /** True once a scheduled poll of this process has had an answer in time. */
+  isReached = false;
   /** The key of its cachegroup in `Observer.paths`. */
   path: string;
   /** The failures of pollers that have failed before and after another monitor's answer. Normally empty. */

@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { recordingLog } from '../../../common/kube/testing/harness.ts';
+import { makeChain } from '../../../common/testing/certificate-chain.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { ask, askRaw } from '../../testing/asking.ts';
 import { makeCertificates } from '../../testing/certificates.ts';
@@ -202,6 +203,21 @@ describe('HTTPS', () => {
     writeFileSync(keyFile, second.key);
     await until('the new certificate to be served', async () => (await fingerprint(secure)) !== before);
     assert.equal(log.lines.at(-1), 'info: HTTPS uses the renewed certificate');
+  });
+
+  it('keeps a valid certificate if its renewal has expired', async (t) => {
+    const chain = makeChain(t, 'DNS:a.test');
+    const files = makeCertificates(t, 'a.test');
+    if (chain === null || files === null) return;
+    const { certFile, keyFile } = files;
+    const listeners = listenersOf(t);
+    await listeners.apply(settings({ httpListener: ANY, httpsListener: ANY, certFile, keyFile }));
+    const before = await fingerprint(portsOf(listeners).secure);
+    const { cert, key } = chain.client({ days: -1 });
+    writeFileSync(certFile, cert);
+    writeFileSync(keyFile, key);
+    await assert.rejects(listeners.renewCertificate(), /expired on/);
+    assert.equal(await fingerprint(portsOf(listeners).secure), before);
   });
 
   it('that cannot be opened leaves HTTP as it was', async (t) => {

@@ -1,13 +1,7 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
-import {
-  type Family,
-  POLLING_PROTOCOLS,
-  type PollingProtocol,
-} from '../../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { hasOwnVerdict, isKnown, isPolledLocally } from '../../health/cache-state.ts';
-import { isUpOver } from '../../health/family-events.ts';
-import type { CombinedCache } from '../../peers/combined-states.ts';
 import { currentVitals } from '../cache-statuses.ts';
 import { ownCapacityKbps } from '../totals.ts';
 
@@ -70,17 +64,6 @@ export function cachegroupSums(
     total.capacityKbps += ownCapacityKbps(state);
   }
   return sums;
-}
-
-/** Returns true if a cache is available, but not over this family, which it has and which is polled. */
-export function isFamilyDown(
-  cache: CombinedCache | undefined,
-  family: Family,
-  protocol: PollingProtocol,
-): boolean {
-  if (cache?.verdict?.isAvailable !== true || isUpOver(cache.verdict, family)) return false;
-  const { hasIpv4, hasIpv6 } = cache.monitored;
-  return (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
 }
 
 /**

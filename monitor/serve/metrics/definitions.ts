@@ -44,6 +44,10 @@ export const METRICS = {
     'cachegroup',
     'family',
   ),
+  tm_ip_family_lost: gauge(
+    '1 if all available caches that this monitor polls are down over the family.',
+    'family',
+  ),
   tm_cachegroup_bandwidth_kbps: gauge('Outgoing traffic of responding caches.', 'cachegroup'),
   tm_cachegroup_bandwidth_capacity_kbps: gauge('Last known link speed.', 'cachegroup'),
   tm_cachegroup_measured_ratio: gauge(

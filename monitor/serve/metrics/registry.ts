@@ -1,13 +1,13 @@
 import { readdir, stat } from 'node:fs/promises';
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { PollerName } from '../../health/parsed-poll.ts';
+import { isFamilyDown, lostFamily } from '../../peers/lost-family.ts';
 import type { PollCounters } from '../../poll/poll-counters.ts';
 import type { Reply } from '../http/reply.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import { marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
 import { bandwidthKbps, sharedValues } from '../totals.ts';
-import { isFamilyDown } from './aggregates.ts';
 import { CACHE_METRICS, METRICS, SITE_METRICS } from './definitions.ts';
 import { siteValues } from './sites.ts';
 import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText, withValues } from './text.ts';
@@ -123,6 +123,7 @@ export function monitorState(
     isAvailable: ({ monitored }) => combined.get(monitored.name)?.isAvailable ?? false,
     isFamilyDown: ({ monitored }, family) =>
       isFamilyDown(combined.get(monitored.name), family, monitor.cachePollingProtocol),
+    lostFamily: lostFamily(states.sorted, combined, monitor.cachePollingProtocol),
     isOverridden: ({ monitored }) => combined.get(monitored.name)?.isOverridden ?? false,
     marksOf: (state) => marksOf(served, state),
     recentChanges: ({ monitored }) => combined.get(monitored.name)?.recentChanges(nowMs) ?? 0,

@@ -72,6 +72,8 @@ export interface MonitorState {
   /** Returns the verdict in CrStates. */
   readonly isAvailable: (cache: CacheState) => boolean;
   readonly isFamilyDown: (cache: CacheState, family: Family) => boolean;
+  /** The IP family over which all available caches of this monitor are down. Default: none. */
+  readonly lostFamily?: Family | null;
   readonly isOverridden: (cache: CacheState) => boolean;
   readonly marksOf: MarksOf;
   /** Returns the number of its availability changes in CrStates in the last 15 minutes. Default: 0. */
@@ -166,6 +168,9 @@ export function metricValues(monitor: MonitorState): MetricValues {
       Object.entries(familyDown).flatMap(([family, caches]) =>
         caches === 0 ? [] : one(caches, { cachegroup, family }),
       ),
+    ),
+    tm_ip_family_lost: (['ipv4', 'ipv6'] as const).flatMap((family) =>
+      one(Number(monitor.lostFamily === family), { family }),
     ),
     tm_cachegroup_bandwidth_kbps: perCachegroup(({ kbps }) => kbps),
     tm_cachegroup_bandwidth_capacity_kbps: perCachegroup(({ capacityKbps }) => capacityKbps),

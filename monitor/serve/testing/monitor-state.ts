@@ -1,7 +1,7 @@
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
+import { isFamilyDown } from '../../peers/lost-family.ts';
 import { PollCounters } from '../../poll/poll-counters.ts';
 import { cacheServer, snapshotOf, statesOf } from '../../testing/configs.ts';
-import { isFamilyDown } from '../metrics/aggregates.ts';
 import type { MonitorState } from '../metrics/values.ts';
 import { NO_MARKS } from '../protection-marks.ts';
 

@@ -1,13 +1,13 @@
 import { cacheName } from '../../../common/ids.ts';
 import { type CacheState, upFromOf } from '../../health/cache-state.ts';
 import { statusText } from '../../health/status-text.ts';
+import { isFamilyDown } from '../../peers/lost-family.ts';
 import { shownValues } from '../cache-values.ts';
 import type { Route } from '../http/app.ts';
 import { type BodySource, CachedResponse } from '../http/cached-response.ts';
 import { encodeInSlices } from '../http/pieces.ts';
 import { json } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
-import { isFamilyDown } from '../metrics/aggregates.ts';
 import { type MarksOf, marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
 import type { SharedValues } from '../totals.ts';

@@ -1,0 +1,43 @@
+/** Finds caches that are available over only one of their IP families. */
+import {
+  type Family,
+  POLLING_PROTOCOLS,
+  type PollingProtocol,
+} from '../../common/traffic-ops/polling-protocols.ts';
+import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
+import { isUpOver } from '../health/family-events.ts';
+import type { CombinedCache, CombinedStates } from './combined-states.ts';
+
+/** Returns true if a cache is available, but not over this family, which it has and which is polled. */
+export function isFamilyDown(
+  cache: CombinedCache | undefined,
+  family: Family,
+  protocol: PollingProtocol,
+): boolean {
+  if (cache?.verdict?.isAvailable !== true || isUpOver(cache.verdict, family)) return false;
+  const { hasIpv4, hasIpv6 } = cache.monitored;
+  return (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
+}
+
+/**
+ * Returns the IP family over which all available caches of this monitor are down, or null. The cause is almost
+ * always the monitor's network, and the effect is that routers give clients no addresses of that family.
+ */
+export function lostFamily(
+  caches: readonly CacheState[],
+  combined: Pick<CombinedStates, 'get'>,
+  protocol: PollingProtocol,
+): Family | null {
+  const isLost = (family: Family): boolean => {
+    let isAnyDown = false;
+    for (const state of caches) {
+      if (!hasOwnVerdict(state) || !state.monitored[family === 'ipv4' ? 'hasIpv4' : 'hasIpv6']) continue;
+      const cache = combined.get(state.monitored.name);
+      if (cache?.isAvailable !== true) continue;
+      if (!isFamilyDown(cache, family, protocol)) return false;
+      isAnyDown = true;
+    }
+    return isAnyDown;
+  };
+  return (['ipv6', 'ipv4'] as const).find(isLost) ?? null;
+}
