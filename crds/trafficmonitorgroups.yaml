@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: 9ee4638195c423e0
+    trafficcontrol.cdn/spec-hash: 7093a165ef97ad2a
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -411,6 +411,98 @@ spec:
                   type: boolean
                   description: Also export metrics per cache.
                   default: false
+                monitorConfig:
+                  type: object
+                  properties:
+                    crconfig_history_count:
+                      type: integer
+                      format: int32
+                      description: Snapshots in /api/crconfig-history.
+                      minimum: 1
+                      maximum: 2147483647
+                    handover_timeout_ms:
+                      type: integer
+                      format: int32
+                      description: Time until an unfinished handover is logged.
+                      minimum: 1
+                      maximum: 2147483647
+                    http_polling_format:
+                      type: string
+                      minLength: 1
+                      description: Accept header for polls.
+                      maxLength: 256
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[!-~][ -~]*$')
+                          message: must be the value of an HTTP header, such as text/csv
+                    log_location_access:
+                      type: string
+                      enum:
+                        - stdout
+                        - stderr
+                        - 'null'
+                      description: Access log.
+                    log_location_debug:
+                      type: string
+                      enum:
+                        - stdout
+                        - stderr
+                        - 'null'
+                      description: Debug log.
+                    max_body_bytes:
+                      type: integer
+                      format: int32
+                      description: Size limit for cache responses.
+                      minimum: 1
+                      maximum: 2147483647
+                    max_events:
+                      type: integer
+                      format: int32
+                      description: Events in /publish/EventLog.
+                      minimum: 1
+                      maximum: 2147483647
+                    monitor_config_polling_interval_ms:
+                      type: integer
+                      format: int32
+                      description: Interval for Traffic Ops, unless tm.polling.interval is set.
+                      minimum: 1
+                      maximum: 2147483647
+                    serve_read_timeout_ms:
+                      type: integer
+                      format: int32
+                      description: Timeout for receiving a request.
+                      minimum: 0
+                      maximum: 2147483647
+                    serve_write_timeout_ms:
+                      type: integer
+                      format: int32
+                      description: Timeout for sending a response.
+                      minimum: 0
+                      maximum: 2147483647
+                    statsd_interval_ms:
+                      type: integer
+                      format: int32
+                      description: Interval for sending to statsd.
+                      minimum: 100
+                      maximum: 2147483647
+                    traffic_ops_disk_retry_max:
+                      type: integer
+                      format: int32
+                      description: Failed logins before the backup files are used.
+                      minimum: 0
+                      maximum: 2147483647
+                    traffic_ops_max_retry_interval_ms:
+                      type: integer
+                      format: int32
+                      description: Maximum pause between logins.
+                      minimum: 0
+                      maximum: 2147483647
+                    traffic_ops_min_retry_interval_ms:
+                      type: integer
+                      format: int32
+                      description: First pause between logins.
+                      minimum: 0
+                      maximum: 2147483647
+                  description: More keys of traffic_monitor.cfg; see docs/configuration.md for their defaults.
                 image:
                   type: string
                   minLength: 1
@@ -584,6 +676,11 @@ spec:
                     Default: 600.
                   minimum: 5
                   maximum: 86400
+                forceRollout:
+                  type: boolean
+                  description: >-
+                    Replace or remove monitors even if the new ones reach fewer caches, sites or no Traffic
+                    Ops. Unset it afterwards. Default: false.
                 paused:
                   type: boolean
                   description: Defer all changes to the group. Monitors keep running.
@@ -812,7 +909,8 @@ spec:
                         type: string
                         description: >-
                           Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete,
-                          FailoverPathsOpen, SitesReachable (only with a site), Ready, Reconciling or Stalled.
+                          FailoverPathsOpen, SitesReachable (only with a site), IpFamiliesReachable, Ready,
+                          Reconciling or Stalled.
                       status:
                         type: string
                         enum:

@@ -22,7 +22,7 @@ import { decodeLeaseReport } from './reconcile/lease-report.ts';
 import { Liveness } from './reconcile/liveness.ts';
 import { FirstSeen, type OperatorContext } from './reconcile/operator-context.ts';
 import { lastingParts } from './reconcile/site-report.ts';
-import { GROUP_LABEL, parseMemberName } from './resources/names.ts';
+import { GROUP_LABEL, isRetired, parseMemberName } from './resources/names.ts';
 import { GroupMetrics } from './serve/group-metrics.ts';
 import { OperatorMetrics } from './serve/metrics.ts';
 import { OperatorServer } from './serve/server.ts';
@@ -277,6 +277,7 @@ export class Operator {
       before?.ready !== report?.ready ||
       before?.notReadyReason !== report?.notReadyReason ||
       before?.trafficOpsProblem !== report?.trafficOpsProblem ||
+      before?.reach?.lostFamily !== report?.reach?.lostFamily ||
       !isDeepStrictEqual(before?.unreachable, report?.unreachable) ||
       !isDeepStrictEqual(lastingParts(before?.site), lastingParts(report?.site)) ||
       (before?.unpolled === 0) !== (report?.unpolled === 0);
@@ -374,4 +375,5 @@ const intentOf = ({ spec, metadata }: Stored<TrafficMonitorGroup>): unknown => [
   spec,
   metadata.deletionTimestamp,
   metadata.finalizers,
+  isRetired({ metadata }),
 ];

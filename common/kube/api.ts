@@ -1,7 +1,16 @@
 import { Deadline, type Method, retryIfStale } from '../http/client.ts';
 import { type Clock, monotonicClock } from '../time.ts';
 import { AbandonedError, ApiError, UnreachableError } from './api-error.ts';
-import { applyQuery, decodeList, decodeStored, listQuery, toApiError, withQuery } from './encoding.ts';
+import {
+  applyQuery,
+  decodeList,
+  decodeManagers,
+  decodeStored,
+  type FieldManagers,
+  listQuery,
+  toApiError,
+  withQuery,
+} from './encoding.ts';
 import {
   collectionPath,
   type KubeList,
@@ -87,6 +96,11 @@ export class KubeApi {
     options: CallOptions = {},
   ): Promise<Stored<T>> {
     return decodeStored(resource, await this.#call('GET', objectPath(resource, at), options));
+  }
+
+  /** Returns who manages the fields of an object. All other calls leave that out. */
+  async getManagers(resource: ResourceKind<KubeObject>, at: ObjectName): Promise<FieldManagers> {
+    return decodeManagers(resource, await this.#call('GET', objectPath(resource, at), {}));
   }
 
   async list<T extends KubeObject>(

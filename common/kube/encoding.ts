@@ -32,6 +32,19 @@ export function decodeStored<T extends KubeObject>(resource: ResourceKind<T>, te
   return storedOf(resource, jsonObject(resource.kind, text));
 }
 
+export interface FieldManagers {
+  readonly resourceVersion: string;
+  /** Each entry has more fields, which a patch must send back unchanged. */
+  readonly managedFields?: readonly { readonly manager?: string }[];
+}
+
+/** @throws UnreadableError if the text is not a Kubernetes object */
+export function decodeManagers({ kind }: ResourceKind<KubeObject>, text: string): FieldManagers {
+  const { metadata } = jsonObject(kind, text);
+  if (!isJsonObject(metadata)) throw invalidResponse(kind, 'it has no metadata');
+  return metadata as unknown as FieldManagers;
+}
+
 /** @throws UnreadableError if it is not a list */
 export function decodeList<T extends KubeObject>(resource: ResourceKind<T>, text: string): KubeList<T> {
   const list = jsonObject(`${resource.kind}List`, text);

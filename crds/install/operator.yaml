@@ -9,7 +9,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: 9ee4638195c423e0
+    trafficcontrol.cdn/spec-hash: 7093a165ef97ad2a
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -416,6 +416,98 @@ spec:
                   type: boolean
                   description: Also export metrics per cache.
                   default: false
+                monitorConfig:
+                  type: object
+                  properties:
+                    crconfig_history_count:
+                      type: integer
+                      format: int32
+                      description: Snapshots in /api/crconfig-history.
+                      minimum: 1
+                      maximum: 2147483647
+                    handover_timeout_ms:
+                      type: integer
+                      format: int32
+                      description: Time until an unfinished handover is logged.
+                      minimum: 1
+                      maximum: 2147483647
+                    http_polling_format:
+                      type: string
+                      minLength: 1
+                      description: Accept header for polls.
+                      maxLength: 256
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[!-~][ -~]*$')
+                          message: must be the value of an HTTP header, such as text/csv
+                    log_location_access:
+                      type: string
+                      enum:
+                        - stdout
+                        - stderr
+                        - 'null'
+                      description: Access log.
+                    log_location_debug:
+                      type: string
+                      enum:
+                        - stdout
+                        - stderr
+                        - 'null'
+                      description: Debug log.
+                    max_body_bytes:
+                      type: integer
+                      format: int32
+                      description: Size limit for cache responses.
+                      minimum: 1
+                      maximum: 2147483647
+                    max_events:
+                      type: integer
+                      format: int32
+                      description: Events in /publish/EventLog.
+                      minimum: 1
+                      maximum: 2147483647
+                    monitor_config_polling_interval_ms:
+                      type: integer
+                      format: int32
+                      description: Interval for Traffic Ops, unless tm.polling.interval is set.
+                      minimum: 1
+                      maximum: 2147483647
+                    serve_read_timeout_ms:
+                      type: integer
+                      format: int32
+                      description: Timeout for receiving a request.
+                      minimum: 0
+                      maximum: 2147483647
+                    serve_write_timeout_ms:
+                      type: integer
+                      format: int32
+                      description: Timeout for sending a response.
+                      minimum: 0
+                      maximum: 2147483647
+                    statsd_interval_ms:
+                      type: integer
+                      format: int32
+                      description: Interval for sending to statsd.
+                      minimum: 100
+                      maximum: 2147483647
+                    traffic_ops_disk_retry_max:
+                      type: integer
+                      format: int32
+                      description: Failed logins before the backup files are used.
+                      minimum: 0
+                      maximum: 2147483647
+                    traffic_ops_max_retry_interval_ms:
+                      type: integer
+                      format: int32
+                      description: Maximum pause between logins.
+                      minimum: 0
+                      maximum: 2147483647
+                    traffic_ops_min_retry_interval_ms:
+                      type: integer
+                      format: int32
+                      description: First pause between logins.
+                      minimum: 0
+                      maximum: 2147483647
+                  description: More keys of traffic_monitor.cfg; see docs/configuration.md for their defaults.
                 image:
                   type: string
                   minLength: 1
@@ -589,6 +681,11 @@ spec:
                     Default: 600.
                   minimum: 5
                   maximum: 86400
+                forceRollout:
+                  type: boolean
+                  description: >-
+                    Replace or remove monitors even if the new ones reach fewer caches, sites or no Traffic
+                    Ops. Unset it afterwards. Default: false.
                 paused:
                   type: boolean
                   description: Defer all changes to the group. Monitors keep running.
@@ -817,7 +914,8 @@ spec:
                         type: string
                         description: >-
                           Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete,
-                          FailoverPathsOpen, SitesReachable (only with a site), Ready, Reconciling or Stalled.
+                          FailoverPathsOpen, SitesReachable (only with a site), IpFamiliesReachable, Ready,
+                          Reconciling or Stalled.
                       status:
                         type: string
                         enum:
@@ -864,13 +962,13 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: traffic-monitor-operator
+  namespace: traffic-control
   labels:
     app.kubernetes.io/instance: traffic-monitor
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
     app.kubernetes.io/version: 0.2.0
-  namespace: traffic-control
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -884,13 +982,13 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: traffic-monitor-operator
+  namespace: traffic-control
   labels:
     app.kubernetes.io/instance: traffic-monitor
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
     app.kubernetes.io/version: 0.2.0
-  namespace: traffic-control
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -945,13 +1043,13 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: traffic-monitor-operator
+  namespace: traffic-control
   labels:
     app.kubernetes.io/instance: traffic-monitor
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
     app.kubernetes.io/version: 0.2.0
-  namespace: traffic-control
 rules:
   - apiGroups:
       - trafficcontrol.cdn
@@ -963,6 +1061,7 @@ rules:
       - watch
       - update
       - patch
+      - delete
   - apiGroups:
       - trafficcontrol.cdn
     resources:
@@ -1094,13 +1193,13 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: traffic-monitor-operator
+  namespace: traffic-control
   labels:
     app.kubernetes.io/instance: traffic-monitor
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
     app.kubernetes.io/version: 0.2.0
-  namespace: traffic-control
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1114,6 +1213,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: traffic-monitor-operator
+  namespace: traffic-control
   labels:
     app.kubernetes.io/instance: traffic-monitor
     app.kubernetes.io/managed-by: kubectl
@@ -1121,7 +1221,6 @@ metadata:
     app.kubernetes.io/part-of: traffic-control
     app.kubernetes.io/version: 0.2.0
     app.kubernetes.io/component: operator
-  namespace: traffic-control
 spec:
   replicas: 2
   revisionHistoryLimit: 3

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { V1DeploymentSpec, V1NetworkPolicySpec, V1PolicyRule } from '@kubernetes/client-node';
 import { cdnName } from '../../common/ids.ts';
+import { decodeGroups } from '../../operator/release/desired-groups.ts';
 import { networkPolicy } from '../../operator/resources/manifests.ts';
 import { routerServiceName } from '../../operator/resources/names.ts';
 import { operatorRules } from '../../operator/resources/operator-rules.ts';
@@ -100,6 +101,13 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
       }
     });
 
+    test('every namespaced object names its namespace', async () => {
+      for (const { kind, metadata } of await objectsOf(file)) {
+        const isGlobal = /^(Cluster|CustomResource|ValidatingAdmission)/.test(kind);
+        assert.equal(metadata.namespace, isGlobal ? undefined : 'traffic-control', metadata.name);
+      }
+    });
+
     test('the operator understands the environment that it gets', async () => {
       settingsIn(await objectsOf(file));
     });
@@ -137,6 +145,36 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
     assert.match(errorsWith('kind: PodMonitor', 'kind: PodsMonitor'), /^unknown kind: .*PodsMonitor$/);
     assert.match(errorsWith('containerPort: 8081', 'containerPort: http'), /^Deployment .*must be integer/);
     assert.match(errorsWith('containerPort: 8081', 'containerPorts: 8081'), /^Deployment .*containerPorts$/m);
+  });
+
+  test('have the same groups as objects that the Job would apply', async () => {
+    const podTemplate = { metadata: { labels: { team: 'cdn' } }, spec: { priorityClassName: null } };
+    const groupDefaults = {
+      location,
+      replicas: 3,
+      podTemplate,
+      monitorConfig: { max_body_bytes: 20_000_000 },
+    };
+    const unset = {
+      podTemplate: { metadata: { labels: { team: null } } },
+      monitorConfig: { max_body_bytes: null },
+    };
+    const groups = { a: {}, b: { ...unset, replicas: null, statPolling: false } };
+    const groupsIn = (objects: readonly KubeObject[]) =>
+      objects.filter(({ kind }) => kind === 'TrafficMonitorGroup');
+    assert.deepEqual(groupsIn(await objectsOf({ ...minimal, groups, groupDefaults })), []);
+    const objects = await objectsOf({ ...minimal, groups, groupDefaults, groupsAsObjects: true });
+    const list = objects.find(
+      ({ kind, metadata }) => kind === 'ConfigMap' && metadata.name.endsWith('-groups'),
+    );
+    const desired = decodeGroups(
+      (list?.['data'] as Record<string, string> | undefined)?.['groups.json'] ?? '',
+    );
+    assert.equal(desired.length, 2);
+    assert.deepEqual(
+      groupsIn(objects).map(({ metadata, spec }) => [metadata.name, spec]),
+      desired.map(({ name, spec }) => [name, { ...spec, cdn: 'my-cdn' }]),
+    );
   });
 
   test('give the operator exactly the rights that it needs', async () => {

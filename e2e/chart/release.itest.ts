@@ -181,12 +181,13 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
     assert.deepEqual(await names(), ['amer', 'emea']);
   });
 
-  test('groups can be replaced even if their first successors never start', async () => {
+  test('groups can be replaced even if their first successors never start, and brought back', async () => {
     members.die('tm-nord');
     await install('one', values({ nord: {} }));
-    const again = values({ emea: {} }, { hooks: { applySeconds: 2 } });
-    await rejectsWithoutRetry(install('one', again));
-    assert.match(lastLog(), /still exist: emea\. .* repair nord/);
+    const staying = (await groups()).filter(({ metadata }) => metadata['deletionTimestamp'] === undefined);
+    assert.equal(staying.length, 3);
+    await install('one', values({ emea: {} }));
+    await plane.until('the old group to take over', async () => (await names()).join() === 'emea');
     await install('one', values({ south: {} }));
     await plane.until('the new group to take over', async () => (await names()).join() === 'south');
     members.revive('tm-nord');

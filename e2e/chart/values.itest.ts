@@ -46,6 +46,16 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     ['a slip within', { ...minimal, operator: { replica: 3 } }, /replica/],
     ['an unknown field of a group', { ...minimal, groups: { a: { replcas: 3 } } }, /replcas/],
     ['an unknown field within', { ...minimal, groups: { a: { service: { typ: 'x' } } } }, /typ/],
+    ...[{ static_file_dir: '/' }, { assignment_file: '' }, { log_location_debug: '/etc/a' }].map(
+      (monitorConfig): [string, Values, RegExp] => {
+        const [key = ''] = Object.keys(monitorConfig);
+        return [
+          `a path in ${key}`,
+          { ...minimal, groups: { a: { location, monitorConfig } } },
+          new RegExp(key),
+        ];
+      },
+    ),
     ['the CDN in a group', { ...minimal, groups: { a: { cdn: 'other' } } }, /cdn/],
     ['too many replicas', { ...minimal, groups: { a: { replicas: 65 } } }, /replicas/],
     [

@@ -21,8 +21,8 @@ trafficOps:
   # -- Secrets that the operator may read for groups created outside the chart. Upgrades keep those of running monitors,
   # except with `helm template` (Argo CD).
   otherSecrets: []
-  # -- Delay for a snapshot that drops ten or more caches and over a quarter of them. One that makes over a quarter
-  # unpollable is never used. 0 disables both checks.
+  # -- Delay for a snapshot that drops ten or more caches and over a quarter of them. One under which over a quarter
+  # cannot be polled, or fail a trial, is not used. 0 disables all these checks.
   shrinkHoldSeconds: 300
   # -- Response size limit. Raise memory limits with it.
   maxMebibytes: 128
@@ -32,6 +32,9 @@ groupDefaults: {}
 
 # -- Name → spec, e.g. `emea: {strategy: nearest, location: cg-london}`.
 groups: {}
+
+# -- Render the groups as ordinary objects, so that diffs show them. With Helm, the CRD must already be installed.
+groupsAsObjects: false
 
 image:
   # -- Image for operator and monitors.

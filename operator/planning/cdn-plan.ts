@@ -60,7 +60,10 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
   const { revision: before } = memory.ownership;
   const { activity, newcomers } = updateActivity(groups, memory, nowMs);
   const cached = cachedPlanFor(facts, activity, memory);
-  const plan = withSuccessors(withKept(cached.plan, memory.ownership, facts), groups, activity);
+  const plan = withLeavingMonitors(
+    withSuccessors(withKept(cached.plan, memory.ownership, facts), groups, activity),
+    groups,
+  );
   const step = planHandover({
     current: memory.ownership,
     desired: plan.owners,
@@ -108,6 +111,12 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
       revisedMs: isNew ? nowMs : memory.revisedMs,
     },
   };
+}
+
+/** The assignment leaves out the groups that are leaving, but those keep polling until a successor is live. */
+function withLeavingMonitors(plan: Plan, groups: readonly GroupFacts[]): Plan {
+  if (!groups.some(({ state, live }) => state === 'leaving' && live)) return plan;
+  return { ...plan, problems: plan.problems.filter(({ kind }) => kind !== 'all-groups-down') };
 }
 
 function withoutBackupIn(draft: SharedContent, groups: readonly GroupFacts[]): CdnPlan['withoutBackup'] {

@@ -8,7 +8,7 @@ import type { Coordinates } from '../../common/traffic-ops/monitoring.ts';
 /** The input about one group for the plan of its CDN. */
 export interface GroupFacts {
   readonly name: GroupName;
-  /** `paused`: keeps its cachegroups, gets no new ones. `leaving`: deleted, polls until others take over. */
+  /** `paused`: keeps its cachegroups, gets no new ones. `leaving`: deleted or retired, polls until others take over. */
   readonly state: 'normal' | 'paused' | 'leaving';
   readonly coordinates: Coordinates | null;
   readonly strategy: Strategy;

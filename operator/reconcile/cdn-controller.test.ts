@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { cachegroupName } from '../../common/ids.ts';
 import { plainSpec } from '../api/v1alpha1/testing/plain-spec.ts';
 import { cdnOnFake } from './testing/cdn-on-fake.ts';
 
@@ -31,4 +32,13 @@ test('a CDN is forgotten with its last group', async (t) => {
   for (const group of [...groups.values()]) groups.remove(group);
   await cdns.reconcile(plainSpec.cdn);
   assert.deepEqual([...cdns.cdns], []);
+});
+
+test('a group at 0,0 gets one warning', async (t) => {
+  const { want, pass, warnings } = await cdnOnFake(t);
+  want('b', { replicas: 1, location: cachegroupName('cg-unplaced') });
+  await pass(3, ['a', 'b']);
+  const [warning, ...more] = warnings.filter((line) => line.includes('is at 0,0'));
+  assert.match(warning ?? '', /cg-unplaced/);
+  assert.deepEqual(more, []);
 });

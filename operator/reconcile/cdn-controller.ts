@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { CachegroupPlace } from '../../common/assignment/closest.ts';
+import { type CachegroupPlace, isUnplaced, unplacedWarning } from '../../common/assignment/closest.ts';
 import type { AssignmentDocument, GroupMember } from '../../common/assignment/document.ts';
 import { type CdnName, cdnName, type GroupName } from '../../common/ids.ts';
 import { CONFIG_MAPS } from '../../common/kube/objects.ts';
@@ -11,11 +11,12 @@ import { type Connection, connectionRisk } from '../../common/traffic-ops/sessio
 import { type CdnPlan, planCdn, selectProblems } from '../planning/cdn-plan.ts';
 import type { GroupFacts, PlanFacts } from '../planning/group-facts.ts';
 import type { TrafficOpsAccess } from '../resources/group-plan.ts';
-import { groupObjectName, snapshotConfigMapName } from '../resources/names.ts';
+import { groupObjectName, memberName, snapshotConfigMapName } from '../resources/names.ts';
 import { SNAPSHOT_PIECES } from '../resources/snapshot-config-maps.ts';
 import { keepCdnObjects, type WriteFailure } from './cdn-objects.ts';
 import type { Outcome } from './controller.ts';
 import { buildMembers, groupLife, unreachableCachegroups, type Watching } from './group-members.ts';
+import { monitorsTrial, type Tester } from './monitors-trial.ts';
 import { cdnKey, listGroups, listReports, type OperatorContext } from './operator-context.ts';
 import { byAge, chooseTrafficOps, type ResolvedGroup, specVersion } from './resolve-group.ts';
 import { monitorsNow, runningPods } from './running-pods.ts';
@@ -37,6 +38,8 @@ export interface CdnView {
   planMs: number;
   /** The error from writing the CDN's objects, or null if they are written. */
   writeFailure: WriteFailure | null;
+  /** The warnings that were logged and still apply. */
+  warnings: readonly string[];
   /** Group → the facts that it was last queued for, so that it is queued again only if they change. */
   readonly queuedFor: Map<GroupName, string>;
 }
@@ -112,6 +115,7 @@ export class CdnController {
       view.planMs = this.#context.nowMs() - nowMs;
       this.#context.metrics.planned(cdn, view.plan);
       logPlan(this.#logOf(cdn), before, view.plan);
+      this.#warnOfPlaces(cdn, view, planned, snapshot.monitoring);
     }
     view.plannedSpecs = new Set(groups.map(specVersion));
     this.#enqueueGroups(view, groups);
@@ -211,6 +215,7 @@ export class CdnController {
       connect: (signal) => this.#connect(cdn, access.url, signal),
       userAgent,
       shrinkHoldMs: settings.snapshotShrinkHoldMs,
+      trial: monitorsTrial(() => this.#testers(cdn, access.url)),
       maxBytes: settings.trafficOpsMaxBytes,
       kept,
       log: this.#logOf(cdn),
@@ -226,11 +231,44 @@ export class CdnController {
       plannedSpecs: new Set(),
       planMs: 0,
       writeFailure: null,
+      warnings: [],
       queuedFor: new Map(),
     };
     this.#views.set(cdn, view);
     keeper.start();
     return view;
+  }
+
+  #testers(cdn: CdnName, url: string): Tester[] {
+    const { liveness, nowMs } = this.#context;
+    const plans = listGroups(this.#context, cdn).flatMap(({ plan }) =>
+      plan.trafficOps.url === url ? plan : [],
+    );
+    const members = plans.flatMap(({ name, replicas }) =>
+      Array.from({ length: replicas }, (_, ordinal) => memberName(name, ordinal)),
+    );
+    return members.flatMap((member) => {
+      const report = liveness.of(member)?.report;
+      return report === undefined ? [] : { report, isLive: liveness.isLive(member, nowMs()) };
+    });
+  }
+
+  /** Warns once about each group whose location has no coordinates. That matters only beside other groups. */
+  #warnOfPlaces(
+    cdn: CdnName,
+    view: CdnView,
+    groups: readonly ResolvedGroup[],
+    { cachegroups }: MonitoringConfig,
+  ): void {
+    const warnings = groups.flatMap(({ plan, location, assignment }) => {
+      if (groups.length === 1 || location === null || assignment.strategy === 'buckets') return [];
+      return isUnplaced(cachegroups.get(location) ?? null)
+        ? unplacedWarning(`group "${plan.name}"`, location)
+        : [];
+    });
+    const log = this.#logOf(cdn);
+    for (const warning of warnings) if (!view.warnings.includes(warning)) log.warning(warning);
+    view.warnings = warnings;
   }
 
   /** Connects with the credentials of the oldest group whose Secret can be used. */

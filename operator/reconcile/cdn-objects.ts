@@ -20,7 +20,7 @@ import {
   snapshotConfigMaps,
 } from '../resources/snapshot-config-maps.ts';
 import { CONFLICT_MS, runSteps, TerminalError } from './controller.ts';
-import { cdnKey, listGroups, type OperatorContext } from './operator-context.ts';
+import { cdnKey, type OperatorContext } from './operator-context.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods, type StatefulSetFacts } from './running-pods.ts';
 import type { GzippedSnapshot } from './snapshot-keeper.ts';
@@ -115,15 +115,16 @@ function replicasOf({ state, plan }: ResolvedGroup, cluster: OperatorContext['cl
  * objects whose owners are all gone, and a new routers' Service would have another address. `apply` also adds
  * owners, but it may come too late, or be rejected because of another field.
  *
+ * @param staying the groups that outlast the one that goes
  * @throws {ApiError} a conflict if an object has changed in the meantime
  */
 export async function keepSharedObjects(
   context: OperatorContext,
   cdn: CdnName,
+  staying: readonly ResolvedGroup[],
   signal: AbortSignal,
 ): Promise<void> {
   const { api, cluster, settings } = context;
-  const staying = listGroups(context, cdn).filter(({ state }) => state !== 'leaving');
   if (staying.length === 0) return;
   const uids = new Set(staying.map(({ plan }) => plan.uid));
   const names: (readonly [ResourceKind<KubeObject>, string])[] = [
@@ -180,7 +181,7 @@ async function removeUnwanted(
 
 /** The oldest groups. Deleted groups count only if there are no others. */
 function sharedOwners(groups: readonly ResolvedGroup[]): ResolvedGroup['plan'][] {
-  const staying = groups.filter(({ state }) => state !== 'leaving');
+  const staying = groups.filter(({ deletedMs }) => deletedMs === null);
   const order = ({ createdAt, plan }: ResolvedGroup): string => `${createdAt} ${plan.uid}`;
   return (staying.length > 0 ? staying : groups)
     .toSorted((a, b) => (order(a) < order(b) ? -1 : 1))

@@ -7,6 +7,7 @@ export const CONDITION_TYPES = [
   'CoverageComplete',
   'FailoverPathsOpen',
   'SitesReachable',
+  'IpFamiliesReachable',
   'Ready',
   'Reconciling',
   'Stalled',
@@ -30,9 +31,11 @@ export const finding = (status: ConditionStatus, reason: string, message: string
   message,
 });
 
-/** Only a group of a site has `SitesReachable`. */
+/** Only a group of a site has the first, and only one whose monitors report on it has the second. */
+type OptionalType = 'SitesReachable' | 'IpFamiliesReachable';
+
 export type Findings = Readonly<
-  Record<Exclude<ConditionType, 'SitesReachable'>, Finding> & { SitesReachable?: Finding }
+  Record<Exclude<ConditionType, OptionalType>, Finding> & Partial<Record<OptionalType, Finding>>
 >;
 
 /** A condition as the status has it. */

@@ -27,11 +27,18 @@ export class TerminalError extends Error {
 export class WaitError extends Error {
   override readonly name = 'WaitError';
   /** The reason for the condition `Progressing`. */
-  readonly reason: 'Starting' | 'RollingOut';
+  readonly reason: 'Starting' | 'RollingOut' | 'HandingOver';
+  /** The reason for the condition `Stalled`, or null if waiting may be enough. */
+  readonly stalledReason: 'ReachesLess' | 'SuccessorReachesLess' | null;
 
-  constructor(reason: WaitError['reason'], message: string) {
+  constructor(
+    reason: WaitError['reason'],
+    message: string,
+    stalledReason: WaitError['stalledReason'] = null,
+  ) {
     super(message);
     this.reason = reason;
+    this.stalledReason = stalledReason;
   }
 }
 

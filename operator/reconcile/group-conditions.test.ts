@@ -31,6 +31,9 @@ const cases: readonly [
   ['all is well', {}, 'Progressing', 'False', 'Settled', /revision 7/],
   ['all is well', {}, 'Degraded', 'False', 'AsExpected', /2 monitors are live/],
   ['all is well', {}, 'TrafficOpsReachable', 'True', 'Answers', /https:\/\/to answers/],
+  ['all is well', { lostFamilies: [null] }, 'IpFamiliesReachable', 'True', 'AllReachable', /no polled/],
+  ['IPv6 is lost', { lostFamilies: [null, 'ipv6'] }, 'IpFamiliesReachable', 'False', 'NoIPv6', /ipv4forboth/],
+  ['IPv4 is lost', { lostFamilies: ['ipv4'] }, 'IpFamiliesReachable', 'False', 'NoIPv4', /ipv6forboth/],
   ['all is well', {}, 'CoverageComplete', 'True', 'AllAssigned', /all 30/],
   [
     'one member is starting',

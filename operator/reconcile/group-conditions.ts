@@ -6,13 +6,11 @@ import {
 } from '../../common/assignment/plan.ts';
 import type { CachegroupName } from '../../common/ids.ts';
 import { CACHEGROUPS_PREFIX } from '../../common/traffic-ops/parameters.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { type Finding, type Findings, finding } from './conditions.ts';
 import type { MemberFacts } from './member-facts.ts';
 import { type RolloutFacts, rolloutConditions } from './rollout-conditions.ts';
 import { type SiteFacts, sitesReachable } from './site-conditions.ts';
-
-/** Something that has to happen before the operator can continue. */
-export type Wait = Pick<Finding, 'reason' | 'message'>;
 
 /** All input for the conditions of a group. */
 export interface ConditionFacts extends RolloutFacts {
@@ -25,8 +23,6 @@ export interface ConditionFacts extends RolloutFacts {
   readonly revisionIsNew: boolean;
   /** Its StatefulSet replaces pods. */
   readonly rollingOut: boolean;
-  /** The reason why a change is not complete yet, or null. */
-  readonly wait: Wait | null;
   /** The number of cachegroups that it is taking over or handing over. */
   readonly handovers: number;
   /** It is down, and others poll its cachegroups. */
@@ -48,6 +44,8 @@ export interface ConditionFacts extends RolloutFacts {
   readonly lastPathsCondition: Finding | null;
   /** Null if the CDN is not shared with other sites. */
   readonly site: SiteFacts | null;
+  /** The IP family that each monitor has lost, or null. Monitors up to 0.2.0 report none. */
+  readonly lostFamilies?: readonly (Family | null)[];
 }
 
 export interface TrafficOpsFacts {
@@ -79,6 +77,7 @@ export function buildConditions(facts: ConditionFacts): Findings {
     CoverageComplete: coverageComplete(facts),
     FailoverPathsOpen: failoverPathsOpen(facts),
     ...(facts.site === null ? {} : { SitesReachable: sitesReachable(facts.site) }),
+    ...(facts.lostFamilies?.length ? { IpFamiliesReachable: ipFamiliesReachable(facts.lostFamilies) } : {}),
   };
 }
 
@@ -101,7 +100,9 @@ function progressing(facts: ConditionFacts): Finding {
   const { paused, leaving, members, revision, revisionIsNew, rollingOut, wait, handovers, applyError } =
     facts;
   if (leaving) {
-    const gone = 'the group is deleted; its monitors stop when other groups poll all its cachegroups';
+    if (wait?.reason === 'HandingOver')
+      return finding('True', wait.reason, `the group is leaving; ${wait.message}`);
+    const gone = 'the group is leaving; its monitors stop when other groups poll all its cachegroups';
     const isStuck = handovers === 0 && applyError === null;
     const why = isStuck
       ? '; no group takes over yet: see TrafficOpsReachable, and check whether the other groups are paused'
@@ -281,6 +282,16 @@ function failoverPathsOpen(facts: ConditionFacts): Finding {
     'NoBackupGroup',
     `no other group${scope} can reach ${listCachegroups(withoutBackup)}; if this group fails, ${effect}; let another group through their firewalls and access lists`,
   );
+}
+
+function ipFamiliesReachable(lostFamilies: readonly (Family | null)[]): Finding {
+  const lost = lostFamilies.find((family) => family !== null);
+  if (lost === undefined) return finding('True', 'AllReachable', 'no polled IP family fails at all caches');
+  const message = (name: string, protocol: string): string =>
+    `no cache answers the monitors over ${name}, so routers give clients no ${name} addresses; give the pods a route over ${name}, or set pollingProtocol to ${protocol}`;
+  return lost === 'ipv6'
+    ? finding('False', 'NoIPv6', message('IPv6', 'ipv4forboth'))
+    : finding('False', 'NoIPv4', message('IPv4', 'ipv6forboth'));
 }
 
 function listCachegroups(cachegroups: readonly string[]): string {

@@ -3,10 +3,9 @@ import { type KubeObject, keyOf, LEASES, type Stored } from '../../common/kube/o
 import { messageOf } from '../../common/log.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { APPLIED_KINDS, GROUPS, PODS, type PodObject } from '../kube/kinds.ts';
-import { isReleased } from '../planning/cdn-plan.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { groupManifests } from '../resources/manifests.ts';
-import { memberName } from '../resources/names.ts';
+import { FIELD_MANAGER, memberName, RETIRED_ANNOTATION } from '../resources/names.ts';
 import type { CdnController, CdnView } from './cdn-controller.ts';
 import { keepSharedObjects } from './cdn-objects.ts';
 import {
@@ -18,9 +17,12 @@ import {
   WaitError,
 } from './controller.ts';
 import { FINALIZER, setFinalizer, unsetFinalizer } from './finalizer.ts';
+import { mayRemove, outlivesSuccessors } from './group-removal.ts';
 import { findLeftover, refuseLeaseOfFormerPod } from './leftovers.ts';
 import { listGroups, type OperatorContext, queueStatusUpdate } from './operator-context.ts';
 import { type OtherGroup, PodReplacement, type RunningGroup } from './pod-replacement.ts';
+import { ReachChecks } from './reach-checks.ts';
+import type { Gap } from './reach-gaps.ts';
 import { type ResolvedGroup, resolveGroup, specVersion } from './resolve-group.ts';
 import { hasStaleToken, monitorsNow, runningPods, surplusWaitsFor } from './running-pods.ts';
 import { allowedAccess, checkSecretAllows, oldOpsCfg } from './traffic-ops-access.ts';
@@ -52,17 +54,19 @@ const isBehind = (error: unknown): boolean => isConflict(error) || error instanc
 
 /**
  * Writes the objects of each group from its resource and the plan of its CDN, and deletes those that are no
- * longer needed. A deleted group stays until other groups poll its cachegroups.
+ * longer needed. A deleted or retired group stays until other groups have taken its place.
  */
 export class GroupController {
   readonly #context: OperatorContext;
   readonly #cdns: CdnController;
   readonly #replacement = new PodReplacement();
+  readonly #reach: ReachChecks;
   readonly #results = new Map<string, ApplyResult>();
 
   constructor(context: OperatorContext, cdns: CdnController) {
     this.#context = context;
     this.#cdns = cdns;
+    this.#reach = new ReachChecks(context);
   }
 
   /** Returns null until the cache shows the objects for the current spec of the group, or they have failed. */
@@ -77,20 +81,24 @@ export class GroupController {
     const resource = cluster.groups.get(key);
     if (resource === undefined) {
       this.#results.delete(key);
+      this.#reach.forget(key.slice(key.indexOf('/') + 1));
       statusQueue.add(key);
       return {};
     }
     const group = resolveGroup(resource, settings);
     const view = this.#cdns.viewOf(group.plan.cdn);
     if (view === null) return {};
-    if (group.state === 'leaving' && this.#mayRemove(group, view)) {
-      return this.#removeFinalizer(resource, group, signal);
-    }
+    const removal =
+      group.state === 'leaving' &&
+      mayRemove({ context: this.#context, cdns: this.#cdns, reach: this.#reach }, group, view);
+    if (removal === true) return this.#write(group, signal, () => this.#remove(resource, group, signal));
+    if (this.#lacksSuccessors(group))
+      return this.#write(group, signal, () => this.#reinstate(resource, signal));
     const isLeftAlone = group.state === 'paused' || group.isForegroundDeleted;
     const failures = isLeftAlone
       ? []
       : await this.#applyAll(resource, group, view, signal).catch((error: unknown) => [error]);
-    const wait = failures.find((error) => error instanceof WaitError) ?? null;
+    const wait = [removal, ...failures].find((error) => error instanceof WaitError) ?? null;
     const errors = failures.filter((error) => !isBehind(error) && !(error instanceof WaitError));
     // The writes for a group that has just been deleted fail in many ways.
     if (errors.some(isNotFound) && (await this.#isGone(resource, signal))) return {};
@@ -117,14 +125,45 @@ export class GroupController {
       .then((found) => found.metadata.uid !== metadata.uid, isNotFound);
   }
 
-  async #removeFinalizer(
+  /** Deletes a retired group, or lets a deleted one go. */
+  async #remove(
     resource: Stored<TrafficMonitorGroup>,
     group: ResolvedGroup,
     signal: AbortSignal,
-  ): Promise<Outcome> {
+  ): Promise<void> {
+    const { api } = this.#context;
+    const { name, namespace = '', uid, resourceVersion } = resource.metadata;
+    // A rollback may be reinstating the group right now.
+    const preconditions = { uid, resourceVersion };
+    if (group.deletedMs === null) return api.delete(GROUPS, { name, namespace }, { preconditions, signal });
+    const others = listGroups(this.#context, group.plan.cdn).filter(({ plan }) => plan.uid !== uid);
+    const staying = others.filter(({ deletedMs }) => deletedMs === null);
+    const heirs =
+      staying.length > 0 ? staying : others.filter((one) => outlivesSuccessors(this.#context, one));
+    await keepSharedObjects(this.#context, group.plan.cdn, heirs, signal);
+    await unsetFinalizer(api, resource, signal);
+  }
+
+  /** Returns true if a group is retired, and no group is left that could take its place. */
+  #lacksSuccessors({ plan, state, deletedMs }: ResolvedGroup): boolean {
+    if (state !== 'leaving' || deletedMs !== null) return false;
+    return listGroups(this.#context, plan.cdn).every((other) => other.state === 'leaving');
+  }
+
+  async #reinstate({ metadata }: Stored<TrafficMonitorGroup>, signal: AbortSignal): Promise<void> {
+    const { api, log } = this.#context;
+    const { name, namespace = '', resourceVersion } = metadata;
+    const patch = { metadata: { resourceVersion, annotations: { [RETIRED_ANNOTATION]: null } } };
+    await api.mergePatch(GROUPS, { name, namespace }, patch, { fieldManager: FIELD_MANAGER, signal });
+    log
+      .about(GROUPS.kind, `${namespace}/${name}`)
+      .warning('it is no longer retired, because it has no successor left');
+  }
+
+  /** Changes the resource of a group that is leaving, and reports the result. */
+  async #write(group: ResolvedGroup, signal: AbortSignal, change: () => Promise<void>): Promise<Outcome> {
     try {
-      await keepSharedObjects(this.#context, group.plan.cdn, signal);
-      await unsetFinalizer(this.#context.api, resource, signal);
+      await change();
       // Another finalizer may keep the group.
       this.#report(group, { error: null, wait: null });
       return {};
@@ -135,19 +174,6 @@ export class GroupController {
       this.#report(group, { error: messageOf(error), wait: null });
       throw error;
     }
-  }
-
-  /** Returns true if the monitors of a deleted group are not needed. */
-  #mayRemove({ plan }: ResolvedGroup, { plan: cdnPlan }: CdnView): boolean {
-    const others = [...this.#context.cluster.groups.values()].some(
-      ({ spec, metadata }) =>
-        spec.cdn === plan.cdn && metadata.uid !== plan.uid && metadata.deletionTimestamp === undefined,
-    );
-    if (!others) return true;
-    if (cdnPlan !== null) return isReleased(plan.name, cdnPlan);
-    // Without a snapshot there can be no handover, so the group stays for as long as it polls anything.
-    const own = this.#cdns.documents.of(plan)?.groups.find(({ name }) => name === plan.name);
-    return (own?.cachegroups.length ?? 0) === 0;
   }
 
   /** Writes all objects of a group, and returns the errors. */
@@ -178,46 +204,56 @@ export class GroupController {
     const leftover = findLeftover(cluster, manifests);
     const failures = await runSteps(signal, [
       ...(group.state === 'normal' && !hasFinalizer ? [() => setFinalizer(api, resource, signal)] : []),
-      ...(leftover === null ? manifests : []).map((manifest) => () => this.#apply(plan, manifest, signal)),
+      ...(leftover === null ? manifests : []).map(
+        (manifest) => () => this.#apply({ ...group, plan }, manifest, signal),
+      ),
       () => this.#removeSurplus(group, manifests, signal),
     ]);
     return [...refusals, ...failures, ...(leftover === null ? [] : [leftover])];
   }
 
-  async #apply(plan: GroupPlan, manifest: KubeObject, signal: AbortSignal): Promise<void> {
+  async #apply(group: ResolvedGroup, manifest: KubeObject, signal: AbortSignal): Promise<void> {
     const { applier, cluster } = this.#context;
-    if (manifest.kind === 'StatefulSet') return this.#applyPods(plan, manifest, signal);
-    if (manifest.kind === LEASES.kind) refuseLeaseOfFormerPod(cluster, plan, manifest);
+    if (manifest.kind === 'StatefulSet') return this.#applyPods(group, manifest, signal);
+    if (manifest.kind === LEASES.kind) refuseLeaseOfFormerPod(cluster, group.plan, manifest);
     await applier.apply(manifest, signal);
   }
 
   /** @throws {WaitError} while pods still have to be replaced or removed */
-  async #applyPods(plan: GroupPlan, manifest: KubeObject, signal: AbortSignal): Promise<void> {
+  async #applyPods(group: ResolvedGroup, manifest: KubeObject, signal: AbortSignal): Promise<void> {
+    const { plan } = group;
     const { applier, cluster } = this.#context;
     const running = runningPods(cluster, plan);
     const monitors = monitorsNow(plan.replicas, running);
     // The other changes come first: surplus monitors are needed while the others are replaced.
     if (await applier.apply(withReplicas(manifest, monitors), signal)) throw new UnseenWrite();
+    const gap = this.#reach.ofRollout(group, running);
     const until = monitors === plan.replicas ? null : surplusWaitsFor(plan.replicas, running);
-    if (monitors !== plan.replicas && until === null) {
+    if (monitors !== plan.replicas && until === null && gap === null) {
       await applier.apply(manifest, signal);
       throw new UnseenWrite();
     }
-    await this.#replacePods(plan, signal);
+    await this.#replacePods(group, gap, signal);
     if (until !== null)
       throw new WaitError('RollingOut', `the group keeps ${monitors} monitors until ${until}`);
   }
 
   /** @throws {WaitError} while outdated pods are left */
-  async #replacePods(plan: GroupPlan, signal: AbortSignal): Promise<void> {
-    const running = this.#runningOf(plan);
+  async #replacePods(group: ResolvedGroup, gap: Gap | null, signal: AbortSignal): Promise<void> {
+    const { isForced, stalledReason } = group;
+    const running = { ...this.#runningOf(group.plan), gap, isForced, stalledReason };
     const step = this.#replacement.next(running);
     if (step === null) return;
     for (const pod of step.evict) {
       const why = hasStaleToken(pod, running)
         ? 'its ServiceAccount was recreated'
         : 'its template has changed';
-      await this.#evict(pod, why, signal);
+      this.#reach.evicting(group, pod, running);
+      await this.#evict(group, pod, why, signal);
+    }
+    if (gap !== null) {
+      const message = `the rollout waits until the new monitors reach what the old ones reach: ${gap.text}; fix that, undo the change, or set forceRollout`;
+      throw new WaitError('RollingOut', message, gap.isLasting ? 'ReachesLess' : null);
     }
     throw new WaitError(
       'RollingOut',
@@ -228,7 +264,12 @@ export class GroupController {
   }
 
   /** Ends a pod as a drain does: disruption budgets prevent that both end pods of a group at the same time. */
-  async #evict(pod: Stored<PodObject>, why: string, signal: AbortSignal): Promise<void> {
+  async #evict(
+    group: ResolvedGroup,
+    pod: Stored<PodObject>,
+    why: string,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { api, log } = this.#context;
     const { name, namespace = '', uid } = pod.metadata;
     this.#replacement.evicting(pod);
@@ -243,6 +284,7 @@ export class GroupController {
       // It is gone already, and the watch will report that.
       if (isNotFound(error) || isConflict(error)) return;
       this.#replacement.refused(pod);
+      this.#reach.refused(group);
       if (isForbidden(error))
         throw new Error(
           `the operator may not replace pods, so they stay as they are: add the permission to create pods/eviction to its Role (${messageOf(error)})`,
@@ -256,15 +298,15 @@ export class GroupController {
   #runningOf(plan: GroupPlan): RunningGroup {
     const { cluster, liveness, nowMs } = this.#context;
     const inactiveGroups = this.#cdns.viewOf(plan.cdn)?.plan?.inactiveGroups;
-    const otherOf = (other: GroupPlan): OtherGroup[] => {
+    const otherOf = ({ plan: other, stalledReason }: ResolvedGroup): OtherGroup[] => {
       const { live, pods } = runningPods(cluster, other);
       const isReturning =
         inactiveGroups?.has(other.name) === true && liveness.isLive(memberName(other.name, 0), nowMs());
-      return live === undefined ? [] : [{ live, pods, isReturning }];
+      return live === undefined ? [] : [{ live, pods, isReturning, stalledReason }];
     };
     const others = () =>
       listGroups(this.#context, plan.cdn).flatMap((other) =>
-        other.plan.name === plan.name ? [] : otherOf(other.plan),
+        other.plan.name === plan.name ? [] : otherOf(other),
       );
     return { ...runningPods(cluster, plan), replicas: plan.replicas, others };
   }

@@ -1,5 +1,7 @@
 import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
 import type { Lease } from '../../common/kube/objects.ts';
+import type { Reach } from '../../common/reach.ts';
+import { parseReach } from './reach-report.ts';
 import { parseSiteReport, type SiteReport } from './site-report.ts';
 
 /** The state that a monitor reports in its Lease. */
@@ -19,6 +21,8 @@ export interface LeaseReport {
   readonly unreachable: readonly CachegroupName[] | null;
   /** Missing if the monitor has no site, or has nothing to report on it yet. */
   readonly site?: SiteReport;
+  /** Missing for monitors up to 0.2.0. */
+  readonly reach?: Reach;
 }
 
 const APPLIED = 'trafficcontrol.cdn/applied-revision';
@@ -30,6 +34,7 @@ const TRAFFIC_OPS_PROBLEM = 'trafficcontrol.cdn/traffic-ops-problem';
 const UNREACHABLE = 'trafficcontrol.cdn/unreachable';
 const UNREACHABLE_HOLDER = 'trafficcontrol.cdn/unreachable-holder';
 const SITE = 'trafficcontrol.cdn/site';
+const REACH = 'trafficcontrol.cdn/reach';
 
 /**
  * Reads a monitor's report from its Lease, or null if it was never renewed. Invalid values count as missing.
@@ -47,10 +52,12 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     [UNREACHABLE]: unreachable,
     [UNREACHABLE_HOLDER]: unreachableHolder,
     [SITE]: siteStatus,
+    [REACH]: reachText,
   } = metadata?.annotations ?? {};
   // After a rollback, an older monitor holds the Lease and never updates the annotations that it does not know.
   const isCurrent = unreachableHolder === spec?.holderIdentity;
   const site = isCurrent ? parseSiteReport(siteStatus) : null;
+  const reach = parseReach(reachText, spec?.holderIdentity);
   return {
     renewTime,
     appliedRevision: parseRevision(applied),
@@ -61,6 +68,7 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     trafficOpsProblem: trafficOpsProblem ?? '',
     unreachable: isCurrent ? parseCachegroups(unreachable) : null,
     ...(site === null ? {} : { site }),
+    ...(reach === null ? {} : { reach }),
   };
 }
 

@@ -20,7 +20,24 @@ describe('the pods of a group', () => {
   const cases: [what: string, states: PodState[], expected: number[] | RegExp | null][] = [
     ['stay if none is outdated', ['ready', 'starting', 'ready'], null],
     ['go one at a time if all serve', ['old, ready', 'old, ready', 'old, ready'], [2]],
-    ['go first if they do not serve: the change may repair them', ['old', 'old, ready', 'old'], [0, 2]],
+    ['go first if they run no monitor: the change may repair them', ['old', 'old, ready', 'old'], [0, 2]],
+    [
+      'stay if they are not ready while a new one cannot start',
+      ['old, waiting', 'old, waiting', 'starting'],
+      /^tm-a-2 serves again$/,
+    ],
+    ['go one first if none is ready', ['old, waiting', 'old, waiting', 'old, waiting'], [2]],
+    [
+      'go together if they are not ready and a new one serves',
+      ['old, waiting', 'old, waiting', 'ready'],
+      [0, 1],
+    ],
+    ['go youngest first after a failed change', ['old, ready', 'older, ready'], [0]],
+    [
+      'go youngest first after a failed change, also if none is ready',
+      ['old, waiting', 'older, waiting'],
+      [0],
+    ],
     [
       'stay while another one is down: the last one must not stop',
       ['starting', 'old, ready'],
@@ -45,6 +62,9 @@ describe('the pods of a group', () => {
       else assert.deepEqual(next, expected);
     });
   }
+
+  it('go if they are not ready and the rollout is forced', () =>
+    assert.deepEqual(nextOf(groupOf(['old, waiting', 'starting'], { isForced: true })), [0]));
 
   it('stay until Kubernetes has seen the change', () =>
     assert.equal(nextOf(groupOf(['old, ready', 'old'], podsOfGroup('a', ['old'], { isSeen: false }))), null));
@@ -115,7 +135,14 @@ describe('the pod of a group with one monitor', () => {
     assert.deepEqual(nextWith(other('b', ['starting', 'ready'])), [0]);
   });
 
-  it('goes immediately if it does not serve', () =>
+  it('stays while it is not ready and the new monitor of another group cannot start', () => {
+    const nextBeside = (stalledReason: string | null) =>
+      nextOf(groupOf(['old, waiting'], { others: () => [{ ...other('b', ['starting']), stalledReason }] }));
+    assert.match(String(nextBeside('PodCannotStart')), /^tm-b polls its caches again/);
+    assert.deepEqual(nextBeside(null), [0]);
+  });
+
+  it('goes immediately if it runs no monitor', () =>
     assert.deepEqual(nextOf(groupOf(['old'], { others: () => [other('b', ['starting'])] })), [0]));
 
   it('waits for groups of which the message names only a few, in any order', () => {

@@ -1,7 +1,7 @@
 import type { KubeApi } from '../../common/kube/api.ts';
 import { type KubeObject, LEASES, type ObjectMeta, type Stored } from '../../common/kube/objects.ts';
 import { EVENTS } from '../kube/events.ts';
-import type { ContainerStatus, PodObject } from '../kube/kinds.ts';
+import { type ContainerStatus, isReady, type PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { groupObjectName } from '../resources/names.ts';
 import type { OperatorContext } from './operator-context.ts';
@@ -117,6 +117,10 @@ export function podProblem(pod: PodObject): string | null {
   const stuck = [...initContainerStatuses, ...containerStatuses].find((one) => STUCK.has(stuckReason(one)));
   return stuck === undefined ? null : containerProblem(stuck);
 }
+
+/** Returns true if a monitor runs in the pod, even if it is not ready now. */
+export const hasMonitor = (pod: PodObject): boolean =>
+  isReady(pod) || (pod.status?.phase === 'Running' && podProblem(pod) === null);
 
 /** A container in a crash loop shows as terminated for much of the time between its starts. */
 function stuckReason({ state, lastState }: ContainerStatus): string {

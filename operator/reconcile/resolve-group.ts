@@ -4,12 +4,21 @@ import type { TrafficMonitorGroup, TrafficMonitorGroupSpec } from '../api/v1alph
 import type { GroupFacts } from '../planning/group-facts.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { MONITOR_LEASE_MS } from '../resources/manifests.ts';
+import { isRetired } from '../resources/names.ts';
 import type { OperatorSettings } from '../settings.ts';
 
 /** A group's resource with the operator's defaults filled in. */
 export interface ResolvedGroup {
   readonly plan: GroupPlan;
   readonly state: GroupFacts['state'];
+  /** The time of its deletion in ms since the epoch, or null. A group that is leaving without it is retired. */
+  readonly deletedMs: number | null;
+  /** The value of `spec.forceRollout`. */
+  readonly isForced: boolean;
+  /** The reason of its condition `Stalled`, or null if that is not true. */
+  readonly stalledReason: string | null;
+  /** Its status reports a handover. */
+  readonly isHandingOver: boolean;
   /** Deleted in the foreground: Kubernetes first deletes all objects that belong to it, even new ones. */
   readonly isForegroundDeleted: boolean;
   /** RFC 3339. */
@@ -33,6 +42,10 @@ export function resolveGroup(
   settings: OperatorSettings,
 ): ResolvedGroup {
   const trafficOps = accessOf(spec, settings);
+  const { deletionTimestamp } = metadata;
+  const isLeaving = deletionTimestamp !== undefined || isRetired({ metadata });
+  const reasonOf = (type: string): string | null =>
+    status?.conditions?.find((one) => one.type === type && one.status === 'True')?.reason ?? null;
   return {
     plan: {
       name: groupName(metadata.name),
@@ -65,6 +78,7 @@ export function resolveGroup(
         trafficOpsMaxBytes: settings.trafficOpsMaxBytes,
         // The default is left out: a new key would replace all pods.
         leaseDurationMs: settings.monitorLeaseMs === MONITOR_LEASE_MS ? null : settings.monitorLeaseMs,
+        ...(spec.monitorConfig && { config: spec.monitorConfig }),
       },
       site: settings.site,
       resources: spec.resources ?? null,
@@ -81,7 +95,11 @@ export function resolveGroup(
       networkPolicy: spec.networkPolicy || settings.networkPolicy,
       networkPolicySources: settings.networkPolicySources,
     },
-    state: metadata.deletionTimestamp !== undefined ? 'leaving' : spec.paused ? 'paused' : 'normal',
+    state: isLeaving ? 'leaving' : spec.paused ? 'paused' : 'normal',
+    deletedMs: deletionTimestamp === undefined ? null : Date.parse(deletionTimestamp),
+    isForced: spec.forceRollout === true,
+    stalledReason: reasonOf('Stalled'),
+    isHandingOver: reasonOf('Progressing') === 'HandingOver',
     isForegroundDeleted: metadata.finalizers?.includes('foregroundDeletion') === true,
     wasOnDuty: status?.onDuty ?? true,
     createdAt: metadata.creationTimestamp ?? '',
@@ -116,8 +134,9 @@ export function chooseTrafficOps(
   return allowed.find((access) => access !== null) ?? groups[0].plan.trafficOps;
 }
 
-/** Identifies the spec of a group: it differs after a change, and for a new group of the same name. */
-export const specVersion = ({ plan, generation }: ResolvedGroup): string => `${plan.uid} ${generation}`;
+/** Identifies the spec of a group: it differs after a change or a retirement, and for a new group of the same name. */
+export const specVersion = ({ plan, generation, state }: ResolvedGroup): string =>
+  `${plan.uid} ${generation} ${state}`;
 
 /** The oldest group first. */
 export function byAge(groups: readonly ResolvedGroup[]): readonly ResolvedGroup[] {

@@ -2,6 +2,12 @@ import type { TrafficMonitorGroupStatus } from '../api/v1alpha1/trafficmonitorgr
 import { type Finding, type Findings, finding } from './conditions.ts';
 import type { MemberFacts } from './member-facts.ts';
 
+/** Something that has to happen before the operator can continue. */
+export interface Wait extends Pick<Finding, 'reason' | 'message'> {
+  /** Set if it will not happen by itself. */
+  readonly stalledReason?: string | null;
+}
+
 /** The input for the conditions that tools wait for. */
 export interface RolloutFacts {
   readonly paused: boolean;
@@ -9,6 +15,8 @@ export interface RolloutFacts {
   /** The time since the rollout began or last made progress. */
   readonly idleMs: number;
   readonly progressDeadlineMs: number;
+  /** The reason why a change is not complete yet, or null. */
+  readonly wait: Wait | null;
   /** An eviction fails for another reason than an exhausted disruption budget. */
   readonly isEvictionRefused: boolean;
 }
@@ -22,7 +30,12 @@ const REFUSAL_MS = 10_000;
 const BLOCKING: ReadonlySet<string> = new Set(['ApplyFailed', 'NoSnapshot']);
 
 /** The reasons of `Stalled` that last until the rollout makes progress. */
-const TIMED_OUT: ReadonlySet<string> = new Set(['EvictionRefused', 'ProgressDeadlineExceeded']);
+const TIMED_OUT: ReadonlySet<string> = new Set([
+  'EvictionRefused',
+  'ProgressDeadlineExceeded',
+  'ReachesLess',
+  'SuccessorReachesLess',
+]);
 
 /**
  * Returns the conditions that Helm, Flux and others read with kstatus. At most one of the three is true.
@@ -70,8 +83,9 @@ function notReady({ members }: RolloutFacts): Finding | null {
   return list.length === 0 ? null : finding('True', 'MonitorsNotReady', `not ready: ${list.join(', ')}`);
 }
 
-function knownCause({ members }: RolloutFacts, degraded: Finding): Finding | null {
+function knownCause({ members, wait }: RolloutFacts, degraded: Finding): Finding | null {
   if (BLOCKING.has(degraded.reason)) return degraded;
+  if (wait?.stalledReason) return finding('True', wait.stalledReason, wait.message);
   // An outdated pod is about to be replaced, which may fix it.
   const blocked = members.filter(({ blocker, isOutdated }) => blocker === 'error' && !isOutdated);
   if (blocked.length === 0) return null;

@@ -28,6 +28,8 @@ export interface KeeperOptions {
   readonly userAgent: string;
   /** The time to hold back a snapshot that drops many caches. 0 disables the check. */
   readonly shrinkHoldMs: number;
+  /** Decides about a snapshot that changes how caches are polled. */
+  readonly trial?: TrafficOpsFeedOptions['trial'];
   /** Maximum size of a Traffic Ops response, or undefined for the default. */
   readonly maxBytes?: number | undefined;
   /** The ConfigMaps in which the last snapshot was kept, in any order. */
@@ -200,6 +202,7 @@ export class SnapshotKeeper {
       retry: { minMs: 500, maxMs: 10_000, diskAfterFailures: 1 },
       fallbackIntervalMs: 5000,
       shrinkHoldMs: this.#options.shrinkHoldMs,
+      trial: this.#options.trial,
       maxBytes: this.#options.maxBytes,
       historyCount: 1,
       log,

@@ -16,7 +16,7 @@ import { CONFLICT_MS, EvictionRefusedError, type Outcome } from './controller.ts
 import { buildConditions, type ConditionFacts } from './group-conditions.ts';
 import type { ApplyResult, GroupController } from './group-controller.ts';
 import { type MemberFacts, MemberInspector } from './member-facts.ts';
-import type { OperatorContext } from './operator-context.ts';
+import { listReports, type OperatorContext } from './operator-context.ts';
 import { type ResolvedGroup, resolveGroup, specVersion } from './resolve-group.ts';
 import { idleLimitMs, isUnfinished, lastProgressMs } from './rollout-conditions.ts';
 import {
@@ -197,7 +197,7 @@ export class StatusController {
   ): ConditionFacts {
     const { plan, state, isForegroundDeleted, progressDeadlineMs } = group;
     const { plan: cdnPlan, keeper } = view;
-    const { nowMs } = this.#context;
+    const { nowMs, liveness } = this.#context;
     return {
       paused: state === 'paused',
       leaving: state === 'leaving',
@@ -222,6 +222,7 @@ export class StatusController {
       withoutBackup: cdnPlan?.withoutBackup.get(plan.name) ?? [],
       lastPathsCondition: before.find(({ type }) => type === 'FailoverPathsOpen') ?? null,
       site,
+      lostFamilies: listReports(plan, liveness).flatMap(({ reach }) => (reach ? [reach.lostFamily] : [])),
     };
   }
 

@@ -41,7 +41,7 @@ function withoutNulls(value: Readonly<Record<string, unknown>>): Readonly<Record
 }
 
 /** Parts for which empty means the same as missing. */
-const parts: readonly string[] = ['annotations', 'labels', 'spec'];
+const parts: readonly string[] = ['annotations', 'labels', 'spec', 'monitorConfig'];
 /** Objects that may contain such parts. A pod spec is not one of them, so nothing in it is changed. */
 const holders: readonly string[] = ['podTemplate', 'metadata', 'service'];
 

@@ -26,7 +26,7 @@ const RELEASE: Program = {
 
 Runs in the Helm hooks of the chart, which set its environment variables.
 
-  apply           create and change the groups of the release
+  apply           create, change and retire the groups of the release
   wait            wait until the groups of its CDN are ready
   uninstall       delete the release's groups, unless the release is still installed
   remove          delete them without that check; for earlier charts
@@ -97,6 +97,7 @@ async function withRelease(work: (release: ReleaseGroupsOptions) => Promise<void
       release: required('RELEASE'),
       cdn: required('CDN'),
       labels: readVariable(process.env, 'COMMON_LABELS'),
+      owner: (['job', 'helm'] as const).find((one) => one === process.env['GROUPS_OWNER']) ?? 'earlier-chart',
       deadlineMs: deadlineMs(),
       clock: monotonicClock,
       log,

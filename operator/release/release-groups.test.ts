@@ -3,8 +3,9 @@ import { type TestContext, test } from 'node:test';
 import { collectionPath } from '../../common/kube/objects.ts';
 import { type FakeApi, fakeApi } from '../../common/kube/testing/harness.ts';
 import { GROUPS } from '../kube/kinds.ts';
+import { isRetired } from '../resources/names.ts';
 import type { DesiredGroup } from './desired-groups.ts';
-import { RefusedError, ReleaseGroups } from './release-groups.ts';
+import { RefusedError, ReleaseGroups, type ReleaseGroupsOptions } from './release-groups.ts';
 import { impatient } from './testing/impatient-clock.ts';
 
 const groupsPath = collectionPath(GROUPS, 'cdn');
@@ -12,8 +13,9 @@ const groupsPath = collectionPath(GROUPS, 'cdn');
 const desired = (...names: readonly string[]): DesiredGroup[] => names.map((name) => ({ name, spec: {} }));
 
 /** The logic of the chart's Job for release `my-cdn`. */
-function job({ api }: FakeApi, cdn = 'video'): ReleaseGroups {
+function job({ api }: FakeApi, cdn = 'video', owner: ReleaseGroupsOptions['owner'] = 'job'): ReleaseGroups {
   return new ReleaseGroups({
+    owner,
     api,
     namespace: 'cdn',
     release: 'my-cdn',
@@ -48,11 +50,30 @@ function markDeleted({ server: { objects } }: FakeApi, name: string): void {
 const refused = (words: RegExp) => (error: unknown) =>
   error instanceof RefusedError && words.test(error.message);
 
-test('groups are created, and those that are no longer wanted are deleted', async (t) => {
+const retiredIn = ({ server: { objects } }: FakeApi, name: string): boolean =>
+  isRetired(objects.get(groupsPath, name) ?? {});
+
+test('groups are created, and those that are no longer wanted are retired', async (t) => {
   const fake = await installed(t, 'emea', 'amer');
   await job(fake).apply(desired('emea', 'apac'));
-  assert.equal(await namesIn(fake), 'emea,apac');
+  assert.equal(await namesIn(fake), 'emea,amer,apac');
+  assert.deepEqual(
+    ['emea', 'amer', 'apac'].filter((name) => retiredIn(fake, name)),
+    ['amer'],
+  );
   assert.equal(fake.server.objects.get(groupsPath, 'apac')?.metadata?.labels?.['team'], 'cdn');
+});
+
+test('under an earlier chart, whose operator may not delete groups, the Job deletes them', async (t) => {
+  const fake = await installed(t, 'emea', 'amer');
+  await job(fake, 'video', 'earlier-chart').apply(desired('emea', 'apac'));
+  assert.equal(await namesIn(fake), 'emea,apac');
+});
+
+test('if Helm applies the groups, the Job only retires the others', async (t) => {
+  const fake = await installed(t, 'emea', 'amer');
+  await job(fake, 'video', 'helm').apply(desired('emea', 'apac'));
+  assert.deepEqual([await namesIn(fake), retiredIn(fake, 'amer')], ['emea,amer', true]);
 });
 
 test('if one group is refused, no group changes, and the error says what has changed already', async (t) => {
@@ -83,11 +104,13 @@ test('groups are created even if a webhook does not support dry runs', async (t)
   assert.equal(await namesIn(fake), 'emea,amer');
 });
 
-test('annotations keep Argo CD from deleting the groups, which are in no manifest', async (t) => {
+test('annotations keep Argo CD from deleting the groups, which are in no manifest, and let Helm adopt them', async (t) => {
   const fake = await installed(t, 'emea');
   assert.deepEqual(fake.server.objects.get(groupsPath, 'emea')?.metadata?.annotations, {
     'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
     'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
+    'meta.helm.sh/release-name': 'my-cdn',
+    'meta.helm.sh/release-namespace': 'cdn',
   });
 });
 

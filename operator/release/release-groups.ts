@@ -6,6 +6,7 @@ import type { Clock } from '../../common/time.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { unsetFinalizer } from '../reconcile/finalizer.ts';
+import { RETIRED_ANNOTATION } from '../resources/names.ts';
 import { type DesiredGroup, refusalToEndCdn } from './desired-groups.ts';
 
 export interface ReleaseGroupsOptions {
@@ -16,6 +17,11 @@ export interface ReleaseGroupsOptions {
   readonly cdn: string;
   /** Labels of every group, in addition to those by which the release finds it. */
   readonly labels?: Readonly<Record<string, string>>;
+  /**
+   * `job`, the default: this program applies the groups. `helm`: they are objects of the release. `earlier-chart`: like
+   * `job`, but the operator may not delete groups.
+   */
+  readonly owner?: 'job' | 'helm' | 'earlier-chart';
   /** The time limit for the whole command. */
   readonly deadlineMs: number;
   readonly clock: Clock;
@@ -32,12 +38,13 @@ type Group = Stored<TrafficMonitorGroup>;
 /** Field manager of the fields that the chart's values set. */
 const CHART = 'traffic-monitor-chart';
 export const RELEASE_LABEL = 'app.kubernetes.io/instance';
+const COMPARE_OPTIONS = 'argocd.argoproj.io/compare-options';
 /**
  * Argo CD may track objects by that label. It would prune the groups, which are in no manifest, and when it
  * deletes the Application, it would wait for their finalizers instead of starting the uninstall Job.
  */
 const KEPT_BY_ARGO_CD = {
-  'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
+  [COMPARE_OPTIONS]: 'IgnoreExtraneous',
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
 };
 
@@ -46,7 +53,7 @@ const POLL_INTERVAL_MS = 500;
 const FINALIZER_TIMEOUT_MS = 30_000;
 
 /**
- * The TrafficMonitorGroups of one Helm release. Helm cannot create them itself: it must know every kind of a
+ * The TrafficMonitorGroups of one Helm release. By default Helm does not create them itself: it must know every kind of a
  * release before it creates the first object, so a release cannot have both a CRD and its resources.
  */
 export class ReleaseGroups {
@@ -59,27 +66,65 @@ export class ReleaseGroups {
   }
 
   /**
-   * Creates, changes and deletes groups, so that the release has exactly these. It first tries all of them in
-   * a dry run. It deletes groups last, so that others can take over their cachegroups.
+   * Creates, changes and retires groups, so that the release has exactly these. It first tries all of them in
+   * a dry run. The operator deletes a retired group once its successors are ready; until then a rollback keeps it.
    *
    * @throws {RefusedError} if a group is rejected or belongs to another release, or if a CDN would lose all
    * its monitors. The error names all these groups, and no group has been changed
    */
   async apply(desired: readonly DesiredGroup[]): Promise<void> {
-    const { log, api, namespace } = this.#options;
+    const { log, owner } = this.#options;
     const present = await this.#untilKnown();
     this.#refuseForeign(desired, present);
     this.#refuseEnd(desired, present);
-    await this.#untilGone(desired, present);
-    await this.#tryAll(desired);
-    for (const group of desired) {
-      await this.#write(group, false);
-      log(`group ${group.name} applied`);
+    const isDesired = ({ metadata }: Group): boolean => desired.some(({ name }) => name === metadata.name);
+    if (owner === 'helm') for (const group of present.filter(isDesired)) await this.#leaveToHelm(group);
+    else {
+      await this.#untilGone(desired, present);
+      await this.#tryAll(desired);
+      for (const group of desired) {
+        await this.#write(group, false);
+        log(`group ${group.name} applied`);
+      }
     }
-    for (const { metadata } of this.#ours(present)) {
-      if (isLeaving(metadata) || desired.some(({ name }) => name === metadata.name)) continue;
-      await api.delete(GROUPS, { namespace, name: metadata.name });
-      log(`group ${metadata.name} deleted: its monitors stop when other groups poll its cachegroups`);
+    for (const group of this.#ours(present))
+      if (!isLeaving(group.metadata) && !isDesired(group)) await this.#retire(group);
+  }
+
+  /** It applies the annotation with the present spec, so that the Job of any version removes it in a rollback. */
+  async #retire({ metadata: { name, uid }, spec }: Group): Promise<void> {
+    const { log, api, namespace, owner } = this.#options;
+    if (owner === 'earlier-chart') {
+      await api.delete(GROUPS, { namespace, name });
+      return log(`group ${name} deleted: its monitors stop when other groups poll its cachegroups`);
+    }
+    // With the uid, a group that the operator has just deleted is not created again.
+    const retirement = { uid, annotations: { [RETIRED_ANNOTATION]: 'true' } };
+    try {
+      await this.#write({ name, spec }, false, retirement);
+    } catch (error) {
+      if (!isConflict(error) && !isNotFound(error)) throw error;
+    }
+    log(`group ${name} retired: the operator deletes it when its successors are ready`);
+  }
+
+  /** Ends a retirement, and gives up all fields without changing them, or Helm could not change them later. */
+  async #leaveToHelm({ metadata: { name } }: Group): Promise<void> {
+    const { log, api, namespace } = this.#options;
+    for (;;) {
+      const { managedFields = [], resourceVersion } = await api.getManagers(GROUPS, { namespace, name });
+      const others = managedFields.filter(({ manager }) => manager !== CHART);
+      if (others.length === managedFields.length) return;
+      const annotations = { [RETIRED_ANNOTATION]: null, [COMPARE_OPTIONS]: null };
+      // An empty list would leave the field as it is.
+      const metadata = { resourceVersion, annotations, managedFields: others.length > 0 ? others : [{}] };
+      try {
+        await api.mergePatch(GROUPS, { namespace, name }, { metadata });
+        return log(`group ${name} is an object of the release`);
+      } catch (error) {
+        // The operator has written its status.
+        if (!isConflict(error) || this.#isLate()) throw error;
+      }
     }
   }
 
@@ -196,7 +241,11 @@ export class ReleaseGroups {
     );
   }
 
-  async #write({ name, spec }: DesiredGroup, isDryRun: boolean): Promise<void> {
+  async #write(
+    { name, spec }: DesiredGroup,
+    isDryRun: boolean,
+    more: Partial<Group['metadata']> = {},
+  ): Promise<void> {
     const { api, namespace, release, cdn } = this.#options;
     const labels = {
       ...this.#options.labels,
@@ -204,7 +253,10 @@ export class ReleaseGroups {
       'app.kubernetes.io/managed-by': 'Helm',
       [RELEASE_LABEL]: release,
     };
-    const metadata = { name, namespace, labels, annotations: KEPT_BY_ARGO_CD };
+    // With these, Helm adopts the group if it becomes an object of the release.
+    const adoption = { 'meta.helm.sh/release-name': release, 'meta.helm.sh/release-namespace': namespace };
+    const annotations = { ...KEPT_BY_ARGO_CD, ...adoption, ...more.annotations };
+    const metadata = { ...more, name, namespace, labels, annotations };
     const group = { metadata, spec: { ...spec, cdn } };
     // The type requires all fields, but the API server adds defaults, and validates the values.
     await api.apply(GROUPS, group as unknown as Parameters<typeof api.apply<TrafficMonitorGroup>>[1], {
@@ -230,7 +282,7 @@ export class ReleaseGroups {
     const takers = present.filter((group) => this.#isOfCdn(group) && !isLeaving(group.metadata));
     const wayOut =
       takers.length === 0
-        ? 'Is the operator running?'
+        ? 'Is the operator running? If so, upgrade with these groups under other names, which then take over'
         : `They stay until other groups poll their cachegroups: repair ${namesOf(takers)}, or upgrade with the deleted groups under other names, which then take over`;
     throw new Error(
       `no group was changed, because these deleted groups still exist: ${namesOf(left)}. ${wayOut}`,

@@ -3,6 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { collectionPath, type KubeObject } from '../../common/kube/objects.ts';
 import { fakeApi, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import { GROUPS } from '../kube/kinds.ts';
+import { RETIRED_ANNOTATION } from '../resources/names.ts';
 import { checkRollout, waitForGroups } from './rollout.ts';
 
 interface State {
@@ -11,6 +12,7 @@ interface State {
   readonly reason?: string;
   readonly status?: object;
   readonly spec?: object;
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 /** Runs a command while one group is in `stateAt(seconds)`. Returns the time and the last line or the error. */
@@ -18,7 +20,7 @@ async function run(t: TestContext, command: typeof waitForGroups, stateAt: (seco
   const { server, api } = await fakeApi(t);
   let nowMs = 0;
   const update = (): void => {
-    const { is, reason = 'Why', status, spec } = stateAt(nowMs / 1000);
+    const { is, reason = 'Why', status, spec, annotations } = stateAt(nowMs / 1000);
     const conditions = ['Ready', 'Reconciling', 'Stalled'].map((type) => ({
       type,
       status: type === is ? 'True' : 'False',
@@ -26,7 +28,7 @@ async function run(t: TestContext, command: typeof waitForGroups, stateAt: (seco
       message: 'the cause',
     }));
     server.objects.put(collectionPath(GROUPS, NAMESPACE), {
-      metadata: { name: 'emea', namespace: NAMESPACE, generation: 1 },
+      metadata: { name: 'emea', namespace: NAMESPACE, generation: 1, annotations },
       spec: { cdn: 'cdn1', ...spec },
       status: { observedGeneration: 1, operatorSettingsHash: 'new', conditions, ...status },
     } as KubeObject);
@@ -97,3 +99,14 @@ for (const [what, stateAt, wait, check] of cases) {
     assert.match(await run(t, checkRollout, stateAt), check);
   });
 }
+
+test('the wait lasts until a retired group is deleted, and fails early only because of its successors', async (t) => {
+  const waitWith = (state: State) =>
+    run(t, waitForGroups, () => ({ ...state, annotations: { [RETIRED_ANNOTATION]: 'true' } }));
+  for (const state of [ready, stalled])
+    assert.match(await waitWith(state), /^20 s: failed: .*\nemea: HandingOver/);
+  assert.match(
+    await waitWith({ ...stalled, reason: 'SuccessorReachesLess' }),
+    /^10 s: failed: .*\nemea: SuccessorReachesLess/,
+  );
+});

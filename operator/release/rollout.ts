@@ -3,6 +3,7 @@ import { messageOf } from '../../common/log.ts';
 import type { Clock } from '../../common/time.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
+import { isRetired } from '../resources/names.ts';
 import { RefusedError } from './release-groups.ts';
 
 export interface RolloutOptions {
@@ -32,7 +33,7 @@ const POLL_INTERVAL_MS = 1000;
 const STALLED_MS = 10_000;
 
 /**
- * Waits until all groups of the CDN are ready, except paused and deleted ones.
+ * Waits until all groups of the CDN are ready, except paused and deleted ones, and until the retired ones are deleted.
  *
  * @throws {RefusedError} with the causes, if a group is stalled or the deadline has passed
  */
@@ -118,6 +119,12 @@ function toPending({ metadata, status = {} }: TrafficMonitorGroup, settingsHash:
     const message =
       "this release's operator has not reported on the group yet; if this lasts, check the operator's pods, and that the CRD is that of this version";
     return { name, state: 'rolling-out', reason: 'NotObserved', message };
+  }
+  // Only its successors can hold up a retired group. Its own problems end with it.
+  if (isRetired({ metadata }) && ready.reason !== 'SuccessorReachesLess') {
+    const progressing = conditionOf('Progressing');
+    const message = progressing?.reason === 'HandingOver' ? progressing.message : 'the group is retired';
+    return { name, state: 'rolling-out', reason: 'HandingOver', message, lastProgressTime };
   }
   if (ready.status === 'True') return null;
   const isTrue = (type: string): boolean => conditionOf(type)?.status === 'True';

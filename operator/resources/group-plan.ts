@@ -74,6 +74,8 @@ export interface MonitorParameters {
   /** Undefined means the default. */
   readonly trafficOpsMaxBytes?: number | undefined;
   readonly leaseDurationMs: number | null;
+  /** More keys, under their own names. */
+  readonly config?: TrafficMonitorGroupSpec['monitorConfig'];
 }
 
 /** Changes that a resource makes to its pods: metadata, and a partial pod spec that is merged by name. */

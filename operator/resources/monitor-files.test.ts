@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MONITOR_KEYS } from '../../monitor/config/monitor-keys.ts';
 import { parseMonitorSettings } from '../../monitor/config/monitor-settings.ts';
+import { monitorConfigSchema } from '../api/v1alpha1/monitor-config-schema.ts';
 import { monitorCfg } from './monitor-files.ts';
 import { groupPlan } from './testing/group-plans.ts';
 
@@ -36,4 +37,22 @@ test('a monitor knows every key that a group can set', () => {
   assert.equal(settings.groupFailoverMs, 0);
   assert.equal(settings.secondOpinionMs, 0);
   assert.equal(settings.logFormat, 'json');
+});
+
+test('monitorConfig has no path and no key of the operator, and a monitor accepts both ends of each range', () => {
+  const owned = Object.keys(JSON.parse(monitorCfg(groupPlan())));
+  for (const [key, schema] of Object.entries(monitorConfigSchema.properties)) {
+    const {
+      minimum,
+      maximum,
+      enum: choices,
+    } = schema as { minimum?: number; maximum?: number; enum?: string[] };
+    assert.ok(key in MONITOR_KEYS && !owned.includes(key), key);
+    assert.doesNotMatch(key, /_(file|dir)$/);
+    for (const value of choices ?? (minimum === undefined ? ['text/csv'] : [minimum, maximum])) {
+      const text = monitorCfg(groupPlan({ monitor: { ...monitor, config: { [key]: value } } }));
+      assert.equal(JSON.parse(text)[key], value);
+      parseMonitorSettings(text, 'traffic_monitor.cfg');
+    }
+  }
 });

@@ -27,6 +27,8 @@ export const SITE_FILES = { ...TLS_FILES, ca: 'ca.crt' } as const;
 export function monitorCfg(plan: GroupPlan): string {
   const { monitor } = plan;
   return stableJson({
+    // First, so that they can never replace a key of the operator.
+    ...monitor.config,
     cache_polling_protocol: monitor.pollingProtocol,
     health_protocol: monitor.healthProtocol,
     stat_polling: monitor.statPolling,

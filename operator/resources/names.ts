@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { V1ObjectMeta, V1OwnerReference } from '@kubernetes/client-node';
 import { type CdnName, type GroupName, groupName } from '../../common/ids.ts';
-import { labelValue } from '../../common/kube/objects.ts';
+import { type KubeObject, labelValue } from '../../common/kube/objects.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
 
@@ -10,6 +10,15 @@ export const FIELD_MANAGER = 'traffic-monitor-operator';
 
 export const CDN_LABEL = 'trafficcontrol.cdn/cdn';
 export const GROUP_LABEL = 'trafficcontrol.cdn/group';
+
+/**
+ * Marks a group that hands its cachegroups over, and that the operator deletes once its successors are ready. Unlike a
+ * deletion, this can be undone.
+ */
+export const RETIRED_ANNOTATION = 'trafficcontrol.cdn/retired';
+
+export const isRetired = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
+  metadata?.annotations?.[RETIRED_ANNOTATION] === 'true';
 
 /** Labels of every object that belongs to a CDN's monitors. */
 export function cdnLabels(cdn: CdnName): Record<string, string> {

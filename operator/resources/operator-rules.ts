@@ -12,7 +12,8 @@ export const operatorRules: readonly Wire<V1PolicyRule>[] = [
   {
     apiGroups: ['trafficcontrol.cdn'],
     resources: ['trafficmonitorgroups'],
-    verbs: [...read, 'update', 'patch'],
+    // It deletes only retired groups.
+    verbs: [...read, 'update', 'patch', 'delete'],
   },
   {
     apiGroups: ['trafficcontrol.cdn'],

@@ -121,9 +121,9 @@ export class GroupMetrics {
     for (const state of STATES) this.#monitors.set({ ...labels, state }, counts[state]);
     for (const type of CONDITION_TYPES) {
       const found = values.conditions[type];
-      if (found === undefined) continue;
       for (const status of STATUSES) {
-        this.#condition.set({ ...labels, type, status }, found.status === status ? 1 : 0);
+        if (found === undefined) this.#condition.remove({ ...labels, type, status });
+        else this.#condition.set({ ...labels, type, status }, found.status === status ? 1 : 0);
       }
     }
   }

@@ -139,6 +139,7 @@ function schemaWithForms(): Schema {
         // Null, as in `emea:`, is a group with only the defaults.
         additionalProperties: { ...exactly(orNull(groupSpec)), type: ['object', 'null'] },
       },
+      groupsAsObjects: flag,
       image: exactly({
         repository: { type: 'string', minLength: 1 },
         tag: text,

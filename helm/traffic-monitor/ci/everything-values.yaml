@@ -12,7 +12,9 @@ groupDefaults:
   statPolling: true
   resources:
     requests: { cpu: 500m, memory: 512Mi }
+  monitorConfig: { max_body_bytes: 20000000, log_location_debug: stdout }
 wait: { enabled: true, seconds: 600 }
+groupsAsObjects: true
 groups:
   emea:
     location: cg-london
@@ -97,6 +99,7 @@ extraObjects:
     metadata:
       {
         name: notes,
+        namespace: "{{ .Release.Namespace }}",
         labels: { app.kubernetes.io/instance: "{{ .Release.Name }}", app.kubernetes.io/managed-by: Helm },
       }
     data: { cdn: "{{ .Values.cdn }}" }
@@ -104,6 +107,7 @@ extraObjects:
     apiVersion: v1
     kind: Secret
     metadata:
+      namespace: {{ .Release.Namespace }}
       name: {{ include "tm.fullname" . }}-extra
       labels:
         {{- include "tm.labels" . | nindent 8 }}

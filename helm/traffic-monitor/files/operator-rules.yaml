@@ -3,7 +3,7 @@
 rules:
   - apiGroups: [trafficcontrol.cdn]
     resources: [trafficmonitorgroups]
-    verbs: [get, list, watch, update, patch]
+    verbs: [get, list, watch, update, patch, delete]
   - apiGroups: [trafficcontrol.cdn]
     resources: [trafficmonitorgroups/status, trafficmonitorgroups/finalizers]
     verbs: [get, update, patch]

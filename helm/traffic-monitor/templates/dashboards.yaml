@@ -10,6 +10,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "tm.fullname" $ }}-dashboard-{{ base $path | trimSuffix ".json" }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.merged" (list (include "tm.labels" $ | fromYaml) $.Values.metrics.dashboards.labels) | nindent 4 }}
   {{- with $.Values.metrics.dashboards.annotations }}

@@ -1,15 +1,52 @@
 {{- include "tm.prepareValues" . }}
-# The groups are not objects of the release: Helm must know every kind before it creates the first object, and the
-# CRD is one of those objects. A Job applies them after each install, upgrade and rollback.
+# By default the groups are not objects of the release: Helm must know every kind before it creates the first object,
+# and the CRD is one of those objects. After each install, upgrade and rollback, a Job applies the groups in this list,
+# and retires the others. With groupsAsObjects it only retires.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "tm.fullname" . }}-groups
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
 data:
   groups.json: |
     {{- include "tm.groups" . | nindent 4 }}
+{{- if .Values.groupsAsObjects }}
+{{- range include "tm.groups" . | fromJsonArray }}
+---
+apiVersion: trafficcontrol.cdn/v1alpha1
+kind: TrafficMonitorGroup
+metadata:
+  name: {{ .name | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- $own := dict "app.kubernetes.io/name" "traffic-monitor" "app.kubernetes.io/managed-by" "Helm" "app.kubernetes.io/instance" $.Release.Name }}
+    {{- include "tm.merged" (list $.Values.commonLabels $own) | nindent 4 }}
+  annotations:
+    # A deletion cannot be rolled back, so the Jobs retire and delete groups.
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  {{- $_ := include "tm.removeUnset" .spec }}
+  {{- toYaml (set .spec "cdn" $.Values.cdn) | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- /* Removes nulls and empty parts from a map, but not from a pod spec. The Job does the same: desired-groups.ts. */}}
+{{- define "tm.removeUnset" -}}
+{{- $map := . -}}
+{{- range $key := keys $map -}}
+{{- $value := index $map $key -}}
+{{- if kindIs "invalid" $value -}}
+{{- $_ := unset $map $key -}}
+{{- else if kindIs "map" $value -}}
+{{- if ne $key "spec" -}}{{- $_ := include "tm.removeUnset" $value -}}{{- end -}}
+{{- if and (empty $value) (has $key (list "annotations" "labels" "spec" "podTemplate" "metadata" "service" "monitorConfig")) -}}
+{{- $_ := unset $map $key -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- /* Merges groupDefaults into each group. The Job in hooks.yaml (operator/release/) applies the result. */}}
 {{- define "tm.groups" -}}
 {{- $groups := list -}}

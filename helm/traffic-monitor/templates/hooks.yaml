@@ -2,20 +2,22 @@
 {{- /* Each Job may run at any time: kubectl ignores hook annotations, and a pod can start after Helm gave up. */}}
 {{- $apply := dict "command" "apply" "hooks" "post-install,post-upgrade,post-rollback"
   "seconds" .Values.hooks.applySeconds "account" (include "tm.groupsAccount" .)
-  "env" (dict "name" "GROUPS_FILE" "value" "/etc/groups-of-release/groups.json") }}
+  "env" (list (dict "name" "GROUPS_FILE" "value" "/etc/groups-of-release/groups.json")
+    (dict "name" "GROUPS_OWNER" "value" (ternary "helm" "job" .Values.groupsAsObjects))) }}
 {{- $uninstall := dict "command" "uninstall" "hooks" "post-delete"
   "seconds" .Values.hooks.removeSeconds "account" (include "tm.uninstallAccount" .)
-  "env" (dict "name" "DELETE_CRD" "value" (include "tm.jobDeletesCrd" . | default "false")) }}
+  "env" (list (dict "name" "DELETE_CRD" "value" (include "tm.jobDeletesCrd" . | default "false"))) }}
 {{- /* Not a hook of rollbacks: they must not fail or wait, and must leave the failed Job with its log. */}}
 {{- $wait := dict "command" "wait" "hooks" "post-install,post-upgrade" "weight" "1"
   "seconds" .Values.wait.seconds "account" (include "tm.groupsAccount" .)
-  "env" (dict "name" "SETTINGS_HASH" "value" (include "tm.settingsHash" .)) }}
+  "env" (list (dict "name" "SETTINGS_HASH" "value" (include "tm.settingsHash" .))) }}
 {{- range $job := concat (list $apply $uninstall) (ternary (list $wait) (list) .Values.wait.enabled) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ include "tm.shortName" (dict "root" $ "ending" (printf "-groups-%s" $job.command)) }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" $ | nindent 4 }}
   annotations:
@@ -50,7 +52,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- $env := append (include "tm.releaseEnv" (dict "root" $ "seconds" $job.seconds) | fromJsonArray) $job.env }}
+      {{- $env := concat (include "tm.releaseEnv" (dict "root" $ "seconds" $job.seconds) | fromJsonArray) $job.env }}
       {{- $pod := dict "root" $ "command" $job.command "account" $job.account "env" $env "mountGroups" (eq $job.command "apply") }}
       {{- include "tm.releasePod" $pod | nindent 6 }}
 {{- end }}

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "tm.shortName" (dict "root" $ "ending" "-operator-metrics") }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" $ | nindent 4 }}
     app.kubernetes.io/component: operator
@@ -22,6 +23,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "tm.operator" $ }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.merged" (list (include "tm.labels" $ | fromYaml) .labels) | nindent 4 }}
 spec:
@@ -53,6 +55,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "tm.fullname" $ }}-monitors
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.merged" (list (include "tm.labels" $ | fromYaml) .labels) | nindent 4 }}
 spec:
@@ -91,6 +94,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "tm.fullname" $ | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.merged" (list (include "tm.labels" $ | fromYaml) .labels) | nindent 4 }}
 spec:

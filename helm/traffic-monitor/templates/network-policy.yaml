@@ -5,6 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "tm.operator" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
 spec:

@@ -4,6 +4,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "tm.operator" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
     app.kubernetes.io/component: operator

@@ -5,6 +5,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ include "tm.operator" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
 {{- $role := .Files.Get "files/operator-rules.yaml" | fromYaml }}
@@ -19,6 +20,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ include "tm.operator" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
 roleRef:
@@ -34,6 +36,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ include "tm.fullname" . }}-groups
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
 rules:
@@ -49,6 +52,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ include "tm.fullname" . }}-groups
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
 roleRef:
@@ -64,6 +68,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ include "tm.fullname" . }}-uninstall
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
   annotations:
@@ -81,6 +86,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ include "tm.fullname" . }}-uninstall
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
   annotations:

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "tm.serviceAccount" . | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}
@@ -18,6 +19,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "tm.groupsAccount" . | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
   {{- with .Values.hooks.serviceAccountAnnotations }}
@@ -30,6 +32,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "tm.uninstallAccount" . | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
   annotations:

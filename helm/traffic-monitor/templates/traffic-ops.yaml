@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "tm.trafficOpsSecret" $ | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" $ | nindent 4 }}
 type: Opaque
@@ -18,6 +19,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "tm.caConfigMap" $ | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" $ | nindent 4 }}
 data:

@@ -1,5 +1,6 @@
 import Type from 'typebox';
 import type { CachegroupName, CdnName } from '../../../common/ids.ts';
+import { monitorConfigSchema } from './monitor-config-schema.ts';
 import { podTemplateSchema, resourcesSchema, serviceSchema } from './pod-schema.ts';
 import { fields, flag, HTTP_URL, MAX_NAME, names, oneOf, type Rule, text, whole } from './schema-kinds.ts';
 import { trafficOpsSchema } from './traffic-ops-schema.ts';
@@ -181,6 +182,7 @@ const polling = {
     description: 'Also export metrics per cache.',
     default: false,
   }),
+  monitorConfig: Type.Optional(monitorConfigSchema),
 };
 
 const running = {
@@ -214,6 +216,13 @@ const running = {
         'Time without rollout progress before the group is Stalled. The operator keeps trying. Default: 600.',
       minimum: 5,
       maximum: 86_400,
+    }),
+  ),
+  forceRollout: Type.Optional(
+    Type.Unsafe<boolean>({
+      type: 'boolean',
+      description:
+        'Replace or remove monitors even if the new ones reach fewer caches, sites or no Traffic Ops. Unset it afterwards. Default: false.',
     }),
   ),
   paused: flag({

@@ -7,6 +7,7 @@ import { until } from '../../../common/testing/waiting.ts';
 import { SITE_PREFIX } from '../../../common/traffic-ops/parameters.ts';
 import { crConfigText, monitoringDocument } from '../../../common/traffic-ops/testing/fixtures.ts';
 import { plainSpec } from '../../api/v1alpha1/testing/plain-spec.ts';
+import { jsonLog } from '../../log.ts';
 import { snapshotConfigMaps } from '../../resources/snapshot-config-maps.ts';
 import { CdnController } from '../cdn-controller.ts';
 import { FirstSeen, type OperatorContext } from '../operator-context.ts';
@@ -23,10 +24,13 @@ function savedSnapshot(config: Readonly<Record<string, string>>) {
       hostname: `edge-${name}`,
       cachegroup: `cg-${name}`,
     })),
-    cacheGroups: GROUP_NAMES.map((name, index) => ({
-      name: `cg-${name}`,
-      coordinates: { latitude: 10, longitude: 10 + 90 * index },
-    })),
+    cacheGroups: [
+      ...GROUP_NAMES.map((name, index) => ({
+        name: `cg-${name}`,
+        coordinates: { latitude: 10, longitude: 10 + 90 * index },
+      })),
+      { name: 'cg-unplaced', coordinates: { latitude: 0, longitude: 0 } },
+    ],
     config: { ...(monitoringDocument()['config'] as object), ...config },
   });
   return snapshotConfigMaps({
@@ -55,6 +59,7 @@ export async function cdnOnFake(
   let nowMs = 0;
   const queued: string[] = [];
   const events: string[] = [];
+  const warnings: string[] = [];
   const ignore = (): void => {};
   const context = {
     ...shared,
@@ -62,6 +67,7 @@ export async function cdnOnFake(
       ...shared.settings,
       site: sites ? { name: sites.own, tlsSecret: 'tls', failoverMs: 15_000, service: null } : null,
     },
+    log: jsonLog({ write: (line) => void warnings.push(line), level: 'warning' }),
     statusApi: shared.api,
     nowMs: () => nowMs,
     wallMs: () => nowMs,
@@ -99,5 +105,5 @@ export async function cdnOnFake(
     return plan() !== null && cdns.viewOf(plainSpec.cdn)?.keeper.facts.reachable === false;
   });
   await pass(3, GROUP_NAMES);
-  return { server, want, context, cdns, plan, pass, queued, events };
+  return { server, want, context, cdns, plan, pass, queued, events, warnings };
 }

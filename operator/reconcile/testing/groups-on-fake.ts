@@ -3,6 +3,7 @@ import type { TestContext } from 'node:test';
 import {
   collectionPath,
   type KubeObject,
+  type ObjectMeta,
   type ResourceKind,
   type Stored,
 } from '../../../common/kube/objects.ts';
@@ -77,10 +78,12 @@ export async function groupsOnFake(t: TestContext) {
     handovers: [],
     failovers: [],
   };
-  const controller = new GroupController(
-    context as unknown as OperatorContext,
-    { viewOf: () => ({ plan: null }), documents: { of: () => document } } as unknown as CdnController,
-  );
+  const newController = () =>
+    new GroupController(
+      context as unknown as OperatorContext,
+      { viewOf: () => ({ plan: null }), documents: { of: () => document } } as unknown as CdnController,
+    );
+  let controller = newController();
   const resultOf = (group: string) =>
     controller.resultOf(resolveGroup(groups.get(`${NAMESPACE}/${group}`) ?? assert.fail(group), settings));
   let version = 0;
@@ -94,11 +97,29 @@ export async function groupsOnFake(t: TestContext) {
     reconcile: (group: string) => controller.reconcile(`${NAMESPACE}/${group}`, AbortSignal.timeout(20_000)),
     /** Returns the message that says what a group is waiting for. */
     waitOf: (group: string) => resultOf(group)?.wait?.message ?? null,
-    want(name: string, spec: Partial<TrafficMonitorGroupSpec>) {
-      const metadata = { name, namespace: NAMESPACE, finalizers: [FINALIZER] };
-      const group = server.objects.put(pathOf(GROUPS), { metadata });
-      groups.set({ ...group, spec: { ...plainSpec, ...spec } } as Stored<TrafficMonitorGroup>);
+    resultOf,
+    /** Replaces the controller, as a new operator does. */
+    restart() {
+      controller = newController();
     },
+    /** @param more further metadata, and the reasons of the conditions that are true */
+    want(
+      name: string,
+      spec: Partial<TrafficMonitorGroupSpec>,
+      more: { readonly metadata?: ObjectMeta; readonly conditions?: Readonly<Record<string, string>> } = {},
+    ) {
+      const metadata = { name, namespace: NAMESPACE, finalizers: [FINALIZER], ...more.metadata };
+      const group = server.objects.put(pathOf(GROUPS), { metadata });
+      const conditions = Object.entries(more.conditions ?? {}).map(([type, reason]) => ({
+        type,
+        reason,
+        status: 'True',
+      }));
+      const status = conditions.length > 0 && { status: { conditions } };
+      const wanted = { ...group, spec: { ...plainSpec, ...spec }, ...status };
+      groups.set(wanted as unknown as Stored<TrafficMonitorGroup>);
+    },
+    stored: (name: string) => server.objects.get(pathOf(GROUPS), name),
     pod(name: string, state: PodState) {
       const [pod] = podsOfGroup('a', [state]).pods;
       if (pod === undefined) return;

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "tm.fullname" . }}-test
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- $own := printf "%s\napp.kubernetes.io/component: test" (include "tm.ownLabels" .) }}
     {{- include "tm.podLabels" (dict "root" . "labels" .Values.hooks.podLabels "own" $own) | nindent 4 }}

@@ -1,0 +1,30 @@
+import { pollSettingsHash } from '../../common/traffic-ops/poll-changes.ts';
+import type { Trial } from '../../common/traffic-ops/poll-trials.ts';
+import type { LeaseReport } from './lease-report.ts';
+
+/** A monitor that follows the same Traffic Ops as the operator, with its last report. */
+export interface Tester {
+  readonly report: LeaseReport;
+  readonly isLive: boolean;
+}
+
+/**
+ * Takes the result of a snapshot's trial from the monitors, because the operator may not reach the caches. New pods
+ * start from the operator's snapshot, so it must never have one that the running monitors hold back.
+ */
+export const monitorsTrial =
+  (testers: () => readonly Tester[]): Trial =>
+  async ({ fresh }) => {
+    const hash = pollSettingsHash(fresh);
+    // Monitors up to 0.2.0 try nothing.
+    const able = testers().flatMap(({ report: { reach }, isLive }) => (reach ? { ...reach, isLive } : []));
+    const live = able.filter(({ isLive }) => isLive);
+    const asked = live.length > 0 ? live : able;
+    const results = asked.flatMap(({ triedSettings }) => (triedSettings?.hash === hash ? triedSettings : []));
+    const failure = results.find((one) => one.failure !== null)?.failure;
+    if (failure) return failure;
+    const isAwaited = live.some(
+      ({ triedSettings, trafficOpsProblem }) => triedSettings?.hash !== hash && trafficOpsProblem === null,
+    );
+    return isAwaited || (results.length === 0 && able.length > 0) ? 'pending' : 'passed';
+  };
