@@ -52,3 +52,27 @@ tests:
               runbook: docs/runbooks/TrafficMonitorPollsMissed.md
               web_ui: "#caches?sort=healthMs&order=down"
       - { eval_time: 55m, alertname: TrafficMonitorPollsMissed, exp_alerts: [] }
+
+  - name: two monitors lack IPv6 until they get a route, and one has lost IPv4 only briefly
+    interval: 1m
+    input_series:
+      - series: tm_ip_family_lost{cdn="cdn1", monitor_group="emea", instance="tm-1", family="ipv6"}
+        values: "1x20 0x20"
+      - series: tm_ip_family_lost{cdn="cdn1", monitor_group="emea", instance="tm-2", family="ipv6"}
+        values: "1x20 0x20"
+      - series: tm_ip_family_lost{cdn="cdn1", monitor_group="apac", instance="tm-3", family="ipv4"}
+        values: "0x7 1x2 0x30"
+    alert_rule_test:
+      - { eval_time: 4m, alertname: TrafficMonitorIpFamilyLost, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: TrafficMonitorIpFamilyLost
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, monitor_group: emea, family: ipv6 }
+            exp_annotations:
+              summary: Monitors of CDN cdn1 reach no cache over ipv6.
+              description: >-
+                Routers give clients no ipv6 addresses of these caches. Give the monitors a route, or set the polling
+                protocol to ipv4forboth.
+              runbook: docs/runbooks/TrafficMonitorIpFamilyLost.md
+              web_ui: "#caches"
+      - { eval_time: 25m, alertname: TrafficMonitorIpFamilyLost, exp_alerts: [] }

@@ -1,4 +1,4 @@
-# Alerts on late and missed polls.
+# Alerts on polls that are late, are missed, or fail over a whole IP family.
 groups:
   - name: traffic-monitor-polling
     rules:
@@ -32,3 +32,16 @@ groups:
             or because its process was blocked.
           runbook: docs/runbooks/TrafficMonitorPollsMissed.md
           web_ui: "#caches?sort=healthMs&order=down"
+
+      - alert: TrafficMonitorIpFamilyLost
+        expr: max by (namespace, cdn, monitor_group, family) (tm_ip_family_lost) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Monitors of CDN {{ $labels.cdn }} reach no cache over {{ $labels.family }}.
+          description: >-
+            Routers give clients no {{ $labels.family }} addresses of these caches. Give the monitors a route, or set the
+            polling protocol to {{ if eq $labels.family "ipv6" }}ipv4forboth{{ else }}ipv6forboth{{ end }}.
+          runbook: docs/runbooks/TrafficMonitorIpFamilyLost.md
+          web_ui: "#caches"
