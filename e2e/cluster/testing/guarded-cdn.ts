@@ -4,9 +4,10 @@ import type { MonitoringDocument } from '../../../sim/monitoring-document.ts';
 import { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
 import { intervals } from './cdn-fixture.ts';
 
-const FORBIDDEN = 'HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n';
+const refusal = (status: string): string =>
+  `HTTP/1.1 ${status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n`;
 
-/** A simulated CDN whose caches answer some addresses with 403, and whose monitoring config a test can edit. */
+/** A simulated CDN whose caches refuse some addresses and wrong paths, and whose monitoring config a test can edit. */
 export class GuardedCdn {
   readonly cdn: SimulatedCdn;
   readonly #front: Server;
@@ -17,15 +18,14 @@ export class GuardedCdn {
     this.#front = createServer((client) => {
       this.#sockets.add(client);
       client.on('error', () => {}).on('close', () => this.#sockets.delete(client));
-      if (client.remoteAddress?.startsWith(refusedPrefix)) {
-        client.once('data', () => client.end(FORBIDDEN));
-        return;
-      }
       const cache = connect(cdn.farm.port, address).on('error', () => client.destroy());
-      client
-        .on('close', () => cache.destroy())
-        .pipe(cache)
-        .pipe(client);
+      cache.pipe(client);
+      client.on('close', () => cache.destroy());
+      client.on('data', (request) => {
+        if (client.remoteAddress?.startsWith(refusedPrefix)) client.end(refusal('403 Forbidden'));
+        else if (!String(request).startsWith('GET /_astats?')) client.end(refusal('404 Not Found'));
+        else cache.write(request);
+      });
     });
   }
 
