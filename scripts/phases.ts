@@ -23,8 +23,8 @@ const randomCdns = 'monitor/distributed/verdicts/random-faults.test.ts';
 
 /** The other tests of the simulation. Each line shares a process, because the monitor's code takes long to warm up. */
 const simulatedScenarios = [
-  'monitor/distributed/verdicts/{evidence,mistakes,outages,protection,scale-out,scenarios}.test.ts',
-  'monitor/distributed/{ownership/cut-off,ownership/make-before-break,ownership/takeovers,sites/scenarios,testing/simulation}.test.ts',
+  'monitor/distributed/verdicts/{evidence,outages,protection,scale-out,scenarios}.test.ts',
+  'monitor/distributed/{ownership/cut-off,ownership/make-before-break,ownership/takeovers,sites/scenarios,testing/simulation,verdicts/mistakes}.test.ts',
 ];
 
 /** Simulated time has no timeouts, and the full run takes hours on a slow machine. */

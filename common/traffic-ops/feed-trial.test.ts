@@ -42,7 +42,8 @@ async function started(t: TestContext, changes: Partial<TrafficOpsFeedOptions> =
 test('a snapshot that fails its trial is held back, also while no cache answers, and applies when it passes', async (t) => {
   const { feed, trafficOps, snapshots, trials, serve } = await started(t);
   serve(typo);
-  await until(() => feed.status.heldBackCaches === 4);
+  await until(() => feed.status.lastError !== null);
+  assert.equal(feed.status.heldBackCaches, 4);
   assert.match(
     feed.status.lastError ?? '',
     /changes health.polling.url: held back until .* snapshot_shrink_hold_ms/,

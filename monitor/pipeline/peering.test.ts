@@ -80,8 +80,10 @@ describe('the peers of a monitor', () => {
     changes.length = 0;
     const [wallMs, monotonicMs] = [Date.now(), performance.now()];
     const expire = t.mock.method(peering.states, 'expire');
+    // A method that is mocked twice is not restored.
+    const now = t.mock.method(Date, 'now');
     for (const byMs of [-3_600_000, 3_600_000]) {
-      t.mock.method(Date, 'now', () => wallMs + byMs);
+      now.mock.mockImplementation(() => wallMs + byMs);
       const checks = expire.mock.callCount();
       await until('the ages are checked', () => expire.mock.callCount() > checks);
       assert.equal(peering.quorumProblem(), null, 'setting the wall clock does not age an answer');

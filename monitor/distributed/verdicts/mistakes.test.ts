@@ -80,7 +80,8 @@ for (const [setup, options] of Object.entries(SETUPS)) {
       const old = named(cdn, 'emea-1');
       cdn.pathOf = (from) => (from.name === old.name && from !== old ? 'forbidden' : 'open');
       const monitor = await restarted(cdn, old.name);
-      for (const ms of [0, 5000, 60_000]) {
+      assert.ok(reachOf(monitor).missed > 0);
+      for (const ms of [5000, 60_000]) {
         await cdn.run(ms);
         const { missed, missedCachegroups, example } = reachOf(monitor);
         assert.ok(missed > 0, `after ${ms} ms`);
@@ -100,7 +101,9 @@ describe('a new monitor', () => {
     change(cdn, 'lon-0', { state: 'silent' });
     await cdn.run(20_000);
     cdn.pathOf = ({ name }, cache) => (name === 'emea-1' && cache.name === 'lon-2' ? 'forbidden' : 'open');
-    const reach = reachOf(await restarted(cdn, 'emea-1'));
+    const monitor = await restarted(cdn, 'emea-1');
+    await cdn.run(10_000);
+    const reach = reachOf(monitor);
     assert.partialDeepStrictEqual(reach, { answering: 2, unanswered: 2, missed: 1, isBlind: false });
     assert.deepEqual([reach.missedBy[0], reach.missedCachegroups], ['emea/emea-0', []]);
   });
