@@ -284,9 +284,12 @@ export class ObservedCaches {
       status === 'REPORTED' &&
       !standing.some(isHealthy) &&
       (standing.length === 0 ? observations.length > 0 : observations.some(isHealthy));
+    const { row, by } = address.decision;
+    // Prolonging a wait that has ended would bring the overtaken answer back.
+    const isDecided = row === 'down' || (standing.length > 0 && by?.result === 'unhealthy');
     if (!isInDoubt) address.endDoubt();
     else if (address.doubtMs === null) address.startDoubt(this.#waitMs(address, rules), nowMs);
-    else if (address.decision.row !== 'down') this.#adjustWait(address, address.doubtMs, rules, nowMs);
+    else if (!isDecided) this.#adjustWait(address, address.doubtMs, rules, nowMs);
     if (nowMs < address.deadlineMs) address.reviewMs = Math.min(address.reviewMs, address.deadlineMs);
 
     const isPolled = hasPoller(address);

@@ -160,6 +160,18 @@ describe('deputies', () => {
     assertDown(await cdn.run(9000), ['a1-0', 'a1-1']);
   });
 
+  it("do not bring a dead member's answer back if they get busy after the wait", async () => {
+    const groups = Object.fromEntries(
+      ['a', 'b'].map((name) => [name, { members: 2, cachegroups: { [`${name}1`]: 4 } }]),
+    );
+    const cdn = await started(cdnOf({ groups, timeoutMs: 30_000, peerIntervalMs: 5000 }));
+    cdn.monitors[0]?.kill();
+    change(cdn, 'a1-0', { state: 'full' });
+    assertDown(await cdn.run(29_000), ['a1-0']);
+    for (const monitor of cdn.alive) starve(cdn, monitor, 200);
+    await keepsDown(cdn, ['a1-0'], 15_000);
+  });
+
   it('are joined by the next monitors if their checks do not arrive', async (t) => {
     const cdn = await started(cdnOf({ groupFailoverMs: 0 }));
     for (const { monitoring } of await deputiesOfDead(cdn, 'a1-0'))
