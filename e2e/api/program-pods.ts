@@ -141,11 +141,6 @@ export class ProgramPods {
     return file;
   }
 
-  async restart(name: string): Promise<void> {
-    await this.#pod(name).process?.stop();
-    await this.start(name);
-  }
-
   /** Kills it, as if its node had lost power. */
   kill(name: string): void {
     this.#pod(name).process?.kill();

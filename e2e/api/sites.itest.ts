@@ -295,14 +295,14 @@ describe(title, { skip: missing ?? false, timeout: 1_800_000 }, () => {
   });
 
   step('an expired certificate is named as such on both sides', async () => {
-    sites.setCertificate('new-york', authority.issue('new-york', { days: -1 }));
-    // Running monitors would keep the valid one.
-    const { pods } = sites.cluster('new-york');
-    for (const { name } of pods.all) await pods.restart(name);
+    // Monitors would not replace a valid certificate with an expired one.
+    sites.setCertificate('new-york', authority.issue('new-york', { days: 20 / 86_400 }));
     const own = await sites
       .cluster('new-york')
       .ground.untilReason('main', 'SitesReachable', 'CertificateInvalid', LIMIT_MS);
     assert.match(own, /expired/);
+    // Open connections outlast a certificate, but not its replacement.
+    sites.setCertificate('new-york', authority.issue('new-york', { days: -1 }));
     const other = await untilSites(
       'london',
       'CertificateRefused',

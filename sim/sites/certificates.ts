@@ -24,7 +24,7 @@ export class SiteAuthority {
 
   /**
    * @param names the alternative names, such as `IP:127.0.0.1,DNS:london.test`
-   * @param days -1 gives a certificate that has expired
+   * @param days -1 gives a certificate that has expired; a fraction gives one that expires within a day
    * @param more further extensions, one per line
    */
   issue(site: string, { names = 'IP:127.0.0.1', days = 90, more = '' } = {}): SiteCertificate {
@@ -51,17 +51,43 @@ export function writeSiteCertificate(folder: string, { cert, key, ca }: SiteCert
 
 type Pair = Omit<SiteCertificate, 'ca'>;
 
+/** Only `openssl ca` takes an end date, and it needs these settings. */
+const CA_CONFIG = `[ca]
+default_ca = own
+[own]
+certificate = ca.crt
+private_key = ca.key
+database = index
+serial = serial
+rand_serial = yes
+new_certs_dir = .
+default_md = sha256
+policy = names
+[names]
+commonName = supplied
+`;
+
 function sign(name: string, extensions: string, days: number, issuer: Pair | null): Pair {
   const cwd = mkdtempSync(join(tmpdir(), 'site-certificate-'));
   const openssl = (command: string, ...more: string[]): void =>
     void execFileSync('openssl', [...command.split(' '), ...more], { cwd, stdio: 'pipe' });
   try {
-    const files = { extensions, 'ca.crt': issuer?.cert ?? '', 'ca.key': issuer?.key ?? '' };
+    const files = {
+      extensions,
+      config: CA_CONFIG,
+      index: '',
+      'ca.crt': issuer?.cert ?? '',
+      'ca.key': issuer?.key ?? '',
+    };
     for (const [file, text] of Object.entries(files)) writeFileSync(join(cwd, file), text);
     openssl('ecparam -name prime256v1 -genkey -noout -out key');
     openssl('req -new -key key -out request -subj', `/CN=${name}`);
     const signer = issuer === null ? '-signkey key' : '-CA ca.crt -CAkey ca.key -CAcreateserial';
-    openssl(`x509 -req -sha256 -in request -extfile extensions -days ${days} ${signer} -out cert`);
+    const end = new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '');
+    const command = Number.isInteger(days)
+      ? `x509 -req -sha256 -days ${days} ${signer}`
+      : `ca -batch -notext -config config -enddate ${end}`;
+    openssl(`${command} -in request -extfile extensions -out cert`);
     return { cert: readFileSync(join(cwd, 'cert'), 'utf8'), key: readFileSync(join(cwd, 'key'), 'utf8') };
   } finally {
     rmSync(cwd, { recursive: true, force: true });
