@@ -154,7 +154,7 @@ function siteFailures({ site }: LeaseReport): Failure[] {
   return [{ subject: 'certificate', size: 1, text, isReachedBy }, ...others];
 }
 
-/** Stands in for a stopped monitor whose report is lost. It reaches everything that `report` tries to reach. */
+/** Replaces the lost report of a stopped monitor. It reaches everything that `report` tries to reach. */
 export function flawless(report: LeaseReport): LeaseReport {
   const { reach, site } = report;
   return {
