@@ -12,6 +12,7 @@ import {
   type SettingsRead,
   urlMissing,
 } from './config/read-settings.ts';
+import { hasSource } from './config/settings.ts';
 import { WatchedFile } from './config/text-file.ts';
 import { logUnknownKeys } from './config/unknown-key.ts';
 import type { MonitorLogs } from './log/logs.ts';
@@ -90,7 +91,7 @@ export class ConfigReloader {
     // which must not be sent to a new Traffic Ops.
     if (settings.monitor.assignmentConfigMap !== null) return;
     // A pipe, as in `--opsCfg <(command)`, can be read only once.
-    if (!(await isFile(files.opsCfg))) return;
+    if (files.cdn !== undefined || !(await isFile(files.opsCfg))) return;
     this.#watched = new WatchedFile({
       path: files.opsCfg,
       onContent: () => this.#queue(() => this.#reloadOps()),
@@ -131,7 +132,7 @@ export class ConfigReloader {
 
   async #apply(settings: SettingsRead): Promise<void> {
     // The monitor would never get another snapshot without Traffic Ops.
-    if (settings.ops.url === '' && this.#inUse.ops.url !== '')
+    if (!hasSource(settings.ops) && hasSource(this.#inUse.ops))
       throw urlMissing(this.#options.files.opsCfg, settings.ops);
     await this.#options.monitor.reload(settings);
     const log = this.#options.logs.for('config');

@@ -1,10 +1,12 @@
 import { allowFarAddresses } from '../common/http/connections.ts';
+import { parseListenAddress } from '../common/listen-address.ts';
 import { readBuildInfo } from '../common/program-info.ts';
 import { withoutCredentials } from '../common/secrets.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
 import { asksForCheck, parseArguments } from './config/arguments.ts';
-import { readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';
-import type { Settings } from './config/settings.ts';
+import { readCdnFile } from './config/open-cdn-file.ts';
+import { hasSnapshot, readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';
+import { cdnFileName, hasSource, type Settings } from './config/settings.ts';
 import { logUnknownKeys } from './config/unknown-key.ts';
 import { ConfigReloader } from './config-reloader.ts';
 import { createLogs, type MonitorLogs } from './log/logs.ts';
@@ -63,7 +65,7 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   collectByHeapSize(settings.monitor.statPolling);
   const logs = openLogs(settings);
   logUnknownKeys(settings, logs.for('config'));
-  if (settings.ops.url === '')
+  if (!hasSource(settings.ops))
     logs
       .for('config')
       .error(
@@ -72,6 +74,9 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   const risk = connectionRisk(settings.ops);
   if (risk !== null) logs.for('config').warning(risk);
   const identity = readIdentity();
+  // Without backup files there is no last good state to keep, so a bad file ends the start.
+  if (settings.ops.cdnFile !== '' && !(await hasSnapshot(settings.monitor)))
+    await readCdnFile(settings, { userAgent: formatUserAgent(identity), log: logs.for('config') });
   const monitor = new TrafficMonitor(settings, identity, logs);
   process.on('uncaughtException', (error) => monitor.reportUnexpected(error));
   process.on('unhandledRejection', (reason) => monitor.reportUnexpected(reason));
@@ -87,7 +92,15 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
     throw error;
   }
   logs.notice('main', startLine(identity, settings));
+  if (files.cdn !== undefined)
+    logs.notice('main', `the web UI is at ${webUiUrl(files.cdn.listen, monitor.port)}`);
   announceReady(monitor, logs);
+}
+
+function webUiUrl(listen: string, port: number): string {
+  const { host = '::' } = parseListenAddress(listen);
+  const name = ['::', '0.0.0.0'].includes(host) ? 'localhost' : host;
+  return `http://${name.includes(':') ? `[${name}]` : name}:${port}/`;
 }
 
 /** Returns the first log line: version, CDN, Traffic Ops and listeners. */
@@ -98,7 +111,9 @@ export function startLine({ version, gitRevision }: Identity, { ops }: Settings)
   const listeners =
     ops.httpsListener === '' ? ops.httpListener : `${ops.httpsListener} and ${ops.httpListener}`;
   const trafficOps = ops.url === '' ? 'no Traffic Ops' : `Traffic Ops ${withoutCredentials(ops.url)}`;
-  return `started version ${version}${revision}, configured for ${cdn} and ${trafficOps}, listening on ${listeners}`;
+  const file = cdnFileName(ops);
+  const source = file === null ? `${cdn} and ${trafficOps}` : `the CDN in ${file}`;
+  return `started version ${version}${revision}, configured for ${source}, listening on ${listeners}`;
 }
 
 /** Logs once that routers may use this monitor. */

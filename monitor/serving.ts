@@ -85,6 +85,11 @@ export class Serving {
     if (expiryWarning !== null) this.#options.logs.for('serve').warning(expiryWarning);
   }
 
+  /** The HTTP port, or 0 before `listen`. */
+  get port(): number {
+    return this.#listeners.ports[0] ?? 0;
+  }
+
   /** Opens the port for other sites. */
   async listenToSites(address: string, pem: SitePem): Promise<void> {
     const { served, siteNotifications, logs } = this.#options;

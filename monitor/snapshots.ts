@@ -7,7 +7,8 @@ import { TrafficOpsFeed, type TrafficOpsFeedOptions } from '../common/traffic-op
 import { loadCrConfigServices } from '../common/traffic-ops/load-documents.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import { seedBackupFiles } from '../common/traffic-ops/snapshot-seed.ts';
-import { type MonitorSettings, type Settings, shortHostname } from './config/settings.ts';
+import { openCdnFile } from './config/open-cdn-file.ts';
+import { cdnFileName, type MonitorSettings, type Settings, shortHostname } from './config/settings.ts';
 import type { ReceivedSnapshot } from './monitoring.ts';
 
 export interface SnapshotsOptions {
@@ -19,7 +20,7 @@ export interface SnapshotsOptions {
   readonly onFeedEvent?: TrafficOpsFeedOptions['onEvent'];
 }
 
-/** The entry point of every snapshot: receives it from Traffic Ops or the backup files. */
+/** The entry point of every snapshot: receives it from Traffic Ops, a CDN file or the backup files. */
 export class Snapshots {
   readonly feed: TrafficOpsFeed;
   readonly #options: SnapshotsOptions;
@@ -81,6 +82,7 @@ export function buildFeedOptions(
       ca: ops.ca,
       clientCertificate: ops.clientCertificate,
     },
+    cdnFile: cdnFileName(ops) === null ? undefined : () => openCdnFile({ monitor, ops }, rest),
     configuredCdn: ops.cdnName,
     monitorName: hasRecord({ monitor, ops }) ? shortHostname({ monitor, ops }) : '',
     backupFiles: { crConfig: monitor.crConfigBackupFile, monitoring: monitor.tmConfigBackupFile },

@@ -5,7 +5,7 @@ import { hostsOfSite, listedSites } from '../common/sites/listed-sites.ts';
 import { checkReplacement } from '../common/traffic-ops/client-certificate.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
-import { keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
+import { cdnFileName, keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
 import { CertificateFiles } from './distributed/sites/certificate-files.ts';
 import { isPolledLocally } from './health/cache-state.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
@@ -91,7 +91,7 @@ export class TrafficMonitor {
     this.#snapshots = new Snapshots({
       settings: () => this.#settings,
       userAgent: formatUserAgent(identity),
-      log: logs.for('traffic-ops'),
+      log: logs.for(cdnFileName(settings.ops) === null ? 'traffic-ops' : 'cdn-file'),
       trial: snapshotTrial({
         userAgent: formatUserAgent(identity),
         settings: () => this.#settings.monitor,
@@ -205,6 +205,11 @@ export class TrafficMonitor {
     const caches = this.monitoring.combined.sorted;
     const available = caches.filter(({ isAvailable }) => isAvailable).length;
     return { cdn: this.monitoring.applied?.snapshot.cdn ?? '', available, all: caches.length };
+  }
+
+  /** The HTTP port, once the monitor has started. */
+  get port(): number {
+    return this.#serving.port;
   }
 
   /** The time to keep serving after SIGTERM. */

@@ -28,7 +28,7 @@ export const isUnplaced = (coordinates: Coordinates | null): boolean =>
 
 /** Returns the warning about a site or a group, such as `site "london"`, whose cachegroup `isUnplaced`. */
 export const unplacedWarning = (what: string, cachegroup: string): string =>
-  `${what} is at 0,0, so it may get cachegroups that are far away; Traffic Ops sends that for a cachegroup without coordinates: enter those of cachegroup "${cachegroup}", and take a snapshot`;
+  `${what} is at 0,0, so it may get cachegroups that are far away; that is the default for a cachegroup without coordinates: enter those of cachegroup "${cachegroup}" in Traffic Ops and take a snapshot, or in the CDN file`;
 
 /**
  * Distributes cachegroups as the Go monitor does. Groups take turns in the byte order of their names, and

@@ -62,4 +62,4 @@ export function listedCachegroups(
 }
 
 const noCachegroups = (parameter: string, names: readonly string[]): string =>
-  `parameter "${parameter}" lists cachegroups that this CDN does not have: ${names.map((name) => `"${name}"`).join(', ')}; they are ignored, the others in the list are used; correct it in Traffic Ops and take a snapshot`;
+  `parameter "${parameter}" lists cachegroups that this CDN does not have: ${names.map((name) => `"${name}"`).join(', ')}; they are ignored, the others in the list are used; correct it in Traffic Ops and take a snapshot, or in the CDN file`;

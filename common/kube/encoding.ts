@@ -35,7 +35,7 @@ export function decodeStored<T extends KubeObject>(resource: ResourceKind<T>, te
 export interface FieldManagers {
   readonly resourceVersion: string;
   /** Each entry has more fields, which a patch must send back unchanged. */
-  readonly managedFields?: readonly { readonly manager?: string }[];
+  readonly managedFields?: readonly { readonly manager?: string; readonly time?: string }[];
 }
 
 /** @throws UnreadableError if the text is not a Kubernetes object */

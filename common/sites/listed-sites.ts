@@ -71,7 +71,7 @@ function badUrls(parameter: string, invalid: readonly string[], hasOthers: boole
   const effect = hasOthers
     ? 'its other URLs are used'
     : 'the site is ignored, and the others poll its cachegroups';
-  return `parameter "${parameter}" ${problem}; ${effect}; correct it in Traffic Ops and take a snapshot`;
+  return `parameter "${parameter}" ${problem}; ${effect}; correct it in Traffic Ops and take a snapshot, or in the CDN file`;
 }
 
 const noPlace = (parameter: string, name: string): string =>

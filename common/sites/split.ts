@@ -79,7 +79,7 @@ export const shareOf = (site: GroupName, placements: Split['placements']): Cache
   [...placements].flatMap(([cachegroup, { homes }]) => (homes.includes(site) ? [cachegroup] : []));
 
 const noSite = (parameter: string): string =>
-  `parameter "${parameter}" is ignored: its name has to be ${CACHEGROUPS_PREFIX}SITE, and a parameter ${SITE_PREFIX}SITE must list that site; the cachegroups that it lists go to their nearest sites; correct its name in Traffic Ops and take a snapshot`;
+  `parameter "${parameter}" is ignored: its name has to be ${CACHEGROUPS_PREFIX}SITE, and a parameter ${SITE_PREFIX}SITE must list that site; the cachegroups that it lists go to their nearest sites; correct its name in Traffic Ops and take a snapshot, or in the CDN file`;
 
 const notListed = (site: GroupName, sites: number): string =>
-  `the snapshot does not list this site, "${site}": ${sites === 0 ? 'it polls the whole CDN' : 'it has no cachegroups of its own, and gets its verdicts from the listed sites'}; add the parameter ${SITE_PREFIX}${site} to the monitors' profile in Traffic Ops, and take a snapshot`;
+  `the snapshot does not list this site, "${site}": ${sites === 0 ? 'it polls the whole CDN' : 'it has no cachegroups of its own, and gets its verdicts from the listed sites'}; add the parameter ${SITE_PREFIX}${site} to the monitors' profile in Traffic Ops and take a snapshot, or to the CDN file`;

@@ -25,6 +25,7 @@ export const POLLING_FORMATS: Set<string> = new Set([
   'vstats',
   'prometheus',
   'noop',
+  'none',
 ]);
 
 /**

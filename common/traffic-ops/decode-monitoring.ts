@@ -1,6 +1,6 @@
 import { cachegroupName } from '../ids.ts';
 import { parseDocument } from '../json/document.ts';
-import { FieldError, Fields, wrongType } from '../json/fields.ts';
+import { FieldError, Fields, isJsonObject, wrongType } from '../json/fields.ts';
 import { messageOf } from '../log.ts';
 import { StringInterner } from '../strings.ts';
 import {
@@ -12,6 +12,9 @@ import {
 } from './decode-servers.ts';
 import type { CacheServer, MonitoringConfig } from './monitoring.ts';
 import type { MonitorParameter, ParameterValue } from './parameters.ts';
+
+/** Marks a monitoring config that was made from a CDN file, and so has no delivery services. */
+export const FROM_CDN_FILE = 'fromCdnFile';
 
 /** The whole monitoring config is unusable. The message gives the reason. */
 export class MonitoringError extends Error {
@@ -26,7 +29,7 @@ export class MonitoringError extends Error {
  */
 export function decodeMonitoring(value: unknown, shared = new StringInterner()): MonitoringConfig {
   const config = decode(value, shared);
-  const problem = monitoringProblem(config);
+  const problem = monitoringProblem(config, isJsonObject(value) && value[FROM_CDN_FILE] === true);
   if (problem !== undefined) throw new MonitoringError(problem);
   return config;
 }
@@ -119,12 +122,12 @@ function decodeParameters(entries: [string, unknown][]): Map<string, ParameterVa
 }
 
 /** Returns the first broken rule. These are the Go monitor's checks except for D187, plus a minimum for the intervals. */
-function monitoringProblem(config: MonitoringConfig): string | undefined {
+function monitoringProblem(config: MonitoringConfig, isFromCdnFile: boolean): string | undefined {
   if (config.caches.size === 0) {
     return 'MonitorConfig.TrafficServer empty (is the monitoring.json an empty object?)';
   }
   if (config.cachegroups.size === 0) return 'MonitorConfig.CacheGroup empty';
-  if (config.deliveryServices.size === 0) return 'MonitorConfig.DeliveryService empty';
+  if (config.deliveryServices.size === 0 && !isFromCdnFile) return 'MonitorConfig.DeliveryService empty';
   if (config.profiles.size === 0) return 'MonitorConfig.Profile empty';
   return (
     intervalProblem(config, 'peers.polling.interval') ?? intervalProblem(config, 'health.polling.interval')

@@ -1,3 +1,4 @@
+import type { Translation, TranslationOptions } from '../cdn-file/translate.ts';
 import type { CacheName } from '../ids.ts';
 import { parseDocument } from '../json/document.ts';
 import { decodeCrConfig } from './cr-config.ts';
@@ -8,13 +9,15 @@ import { replaceStatuses } from './replace-statuses.ts';
 /** The work on a whole Traffic Ops document. Inputs and results are plain data, so they can cross threads. */
 export type DocumentJob =
   | { readonly kind: 'monitoring' | 'crConfig' | 'crConfigServices' }
-  | { readonly kind: 'statuses'; readonly statuses: ReadonlyMap<CacheName, string> };
+  | { readonly kind: 'statuses'; readonly statuses: ReadonlyMap<CacheName, string> }
+  | ({ readonly kind: 'cdnFile' } & TranslationOptions);
 
 export interface JobResults {
   readonly monitoring: ReturnType<typeof decodeMonitoringBytes>;
   readonly crConfig: ReturnType<typeof decodeCrConfig>;
   readonly crConfigServices: ReturnType<typeof decodeCrConfigServices>;
   readonly statuses: Uint8Array;
+  readonly cdnFile: Translation;
 }
 
 /** What a worker thread receives. */
@@ -29,7 +32,7 @@ export interface JobRequest {
 export type JobReply = { readonly result: JobResults[keyof JobResults] } | { readonly error: string };
 
 /** @throws Error if the document is unusable */
-export function runJob(job: DocumentJob, bytes: Buffer): JobResults[keyof JobResults] {
+export async function runJob(job: DocumentJob, bytes: Buffer): Promise<JobResults[keyof JobResults]> {
   switch (job.kind) {
     case 'monitoring':
       return decodeMonitoringBytes(bytes);
@@ -39,5 +42,8 @@ export function runJob(job: DocumentJob, bytes: Buffer): JobResults[keyof JobRes
       return decodeCrConfigServices(parseDocument(bytes));
     case 'statuses':
       return replaceStatuses(bytes, job.statuses);
+    case 'cdnFile':
+      // Only a CDN file needs the YAML parser.
+      return (await import('../cdn-file/translate.ts')).translateCdnFile(bytes.toString(), job);
   }
 }

@@ -4,14 +4,14 @@ import { gunzipSync } from 'node:zlib';
 import { messageOf } from '../log.ts';
 import { type JobReply, type JobRequest, runJob } from './document-jobs.ts';
 
-function reply({ job, gzipped, size }: JobRequest): JobReply {
+async function reply({ job, gzipped, size }: JobRequest): Promise<JobReply> {
   // A single chunk avoids a second copy of the document.
   const bytes = gunzipSync(gzipped, { chunkSize: size + 1 });
   try {
-    return { result: runJob(job, bytes) };
+    return { result: await runJob(job, bytes) };
   } catch (error) {
     return { error: messageOf(error) };
   }
 }
 
-parentPort?.postMessage(reply(workerData as JobRequest));
+parentPort?.postMessage(await reply(workerData as JobRequest));

@@ -1,3 +1,4 @@
+import type { CdnFile } from '../cdn-file/cdn-file.ts';
 import { type CdnName, cdnName } from '../ids.ts';
 import type { Log } from '../log.ts';
 import type { Clock, Timers } from '../time.ts';
@@ -11,6 +12,8 @@ import type { Connection } from './session.ts';
 
 export interface TrafficOpsFeedOptions {
   readonly connection: Connection;
+  /** Opens a CDN file. If set, snapshots come from there, and `connection` is unused. */
+  readonly cdnFile?: (() => CdnFile | Promise<CdnFile>) | undefined;
   /** The CDN to use until Traffic Ops reports the one that `monitorName` is in. May be empty. */
   readonly configuredCdn: string;
   /** This monitor's short host name in Traffic Ops. If empty, `configuredCdn` is used without a lookup. */

@@ -22,6 +22,16 @@ export class FeedReport {
     this.#log[level](`${text}; retrying in ${(delayMs / 1000).toFixed(1)} s`);
   }
 
+  /** @param problem starts with the name of the CDN file */
+  fileNotUsed(problem: string, inForce: Snapshot | undefined): void {
+    const text = `${problem}; ${describeFallback(inForce)}`;
+    if (this.#shouldLog('file', text)) this.#log[inForce === undefined ? 'error' : 'warning'](text);
+  }
+
+  fileUsed(name: string): void {
+    if (this.#throttle.reset('file')) this.#log.info(`${name} is in force again`);
+  }
+
   /** The login failed, but the session with the previous credentials still works. */
   newLoginFailed(problem: string, blamesPassword: boolean, delayMs: number): void {
     if (!this.#shouldLog('login', problem)) return;
@@ -87,7 +97,7 @@ export class FeedReport {
 
   backupNotWritten(problem: string): void {
     if (!this.#shouldLog('backup-write', problem)) return;
-    const effect = 'the snapshot is in force, but a start without Traffic Ops may fail';
+    const effect = 'the snapshot is in force, but a restart has no copy to fall back on';
     this.#log.error(`${problem}; ${effect}; retrying on the next poll`);
   }
 
@@ -111,6 +121,7 @@ export class FeedReport {
 
 function describeFallback(inForce: Snapshot | undefined): string {
   if (inForce === undefined) return 'no snapshot is available';
+  if (inForce.source === 'file') return 'the last good version stays in force';
   const from = inForce.source === 'backup' ? 'the backup files' : 'Traffic Ops';
   return `the snapshot of CDN ${inForce.cdn} from ${from} stays in force`;
 }

@@ -200,7 +200,7 @@ export class FeedRun {
         ),
       signal,
     );
-    return { cdn, monitoring, crConfig, remoteAddress };
+    return { source: 'traffic-ops', cdn, monitoring, crConfig, remoteAddress };
   }
 
   async #fetchAndApply(): Promise<void> {

@@ -1,3 +1,4 @@
+import { CdnFileRun } from '../cdn-file/cdn-file-run.ts';
 import { messageOf } from '../log.ts';
 import { configuredCdnOf, type TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedRun } from './feed-run.ts';
@@ -10,7 +11,7 @@ export type { FeedEvent, RejectedSnapshot } from './feed-setbacks.ts';
 export type { SnapshotHistoryEntry, TrafficOpsStatus } from './feed-state.ts';
 
 /**
- * Supplies snapshots from Traffic Ops, or from the backup files if Traffic Ops is down at startup. A snapshot
+ * Supplies snapshots from Traffic Ops or a CDN file, or from the backup files if that fails at startup. A snapshot
  * stays in force until an acceptable one replaces it.
  */
 export class TrafficOpsFeed {
@@ -77,10 +78,12 @@ export class TrafficOpsFeed {
     this.#abort = abort;
     this.#ended = this.#ended.then(async () => {
       if (abort.signal.aborted) return;
+      const { cdnFile, log } = options;
       try {
-        await new FeedRun(options, this.#state, abort.signal).run();
+        if (cdnFile === undefined) await new FeedRun(options, this.#state, abort.signal).run();
+        else await new CdnFileRun(options, this.#state, abort.signal).run(cdnFile);
       } catch (error) {
-        options.log.error(`stopped polling Traffic Ops: ${messageOf(error)}`);
+        log.error(`stopped ${cdnFile ? 'reading the CDN file' : 'polling Traffic Ops'}: ${messageOf(error)}`);
       }
     });
   }

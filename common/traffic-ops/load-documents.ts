@@ -1,6 +1,7 @@
 /** Decodes Traffic Ops documents while polls and requests continue: large ones go to a worker thread. */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
+import type { Translation, TranslationOptions } from '../cdn-file/translate.ts';
 import type { CacheName } from '../ids.ts';
 import { messageOf } from '../log.ts';
 import { moduleFile } from '../program-info.ts';
@@ -52,13 +53,19 @@ export async function withStatuses(
   return GzippedDocument.of(Buffer.from(buffer, byteOffset, length));
 }
 
+/** Turns the text of a CDN file into the two documents of a snapshot. YAML is much slower to read than JSON. */
+export const loadTranslation = async (text: string, options: TranslationOptions): Promise<Translation> =>
+  run({ kind: 'cdnFile', ...options }, await GzippedDocument.of(Buffer.from(text)), MAX_INLINE_BYTES / 16);
+
 async function run<Job extends DocumentJob>(
   job: Job,
   document: GzippedDocument,
+  maxInlineBytes = MAX_INLINE_BYTES,
 ): Promise<JobResults[Job['kind']]> {
   const { gzipped, size } = document;
-  const result =
-    size <= MAX_INLINE_BYTES ? runJob(job, document.decompress()) : await inWorker({ job, gzipped, size });
+  const result = await (size <= maxInlineBytes
+    ? runJob(job, document.decompress())
+    : inWorker({ job, gzipped, size }));
   return result as JobResults[Job['kind']];
 }
 

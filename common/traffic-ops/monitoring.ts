@@ -160,7 +160,7 @@ export interface Snapshot {
   readonly cdn: CdnName;
   readonly monitoring: MonitoringConfig;
   readonly crConfig: CrConfig;
-  readonly source: 'traffic-ops' | 'backup';
+  readonly source: 'traffic-ops' | 'file' | 'backup';
   /** Set while a newer snapshot is held back: its date, and the caches that have their status from it. */
   readonly heldBack?: { readonly date: number; readonly caches: readonly CacheName[] };
 }

@@ -34,6 +34,38 @@ export const PROTECTION_PARAMETERS = [
   'health.errors.max.percent',
 ] as const;
 
+export interface Range {
+  readonly min: number;
+  readonly max: number;
+  readonly isWhole: boolean;
+}
+
+const PERCENT: Range = { min: 0, max: 100, isWhole: false };
+const POLLS: Range = { min: 1, max: 100, isWhole: true };
+
+export const PROTECTION_RANGES: Readonly<Record<ProtectionParameter, Range>> = {
+  'health.min.available.percent': PERCENT,
+  'health.fall': POLLS,
+  'health.rise': POLLS,
+  // The status gives the end of a hold without a date, so it must be well below twelve hours away.
+  'health.hold.max.ms': { min: 0, max: 6 * 3_600_000, isWhole: true },
+  'health.errors.max.percent': PERCENT,
+};
+
+/** The statistics that a monitor measures with every health poll. */
+export const MEASURED_STATS = [
+  'kbps',
+  'bandwidth',
+  'maxKbps',
+  'availableBandwidthInKbps',
+  'availableBandwidthInMbps',
+  'gbps',
+  'loadavg',
+  'loadavg5',
+  'loadavg15',
+  'queryTime',
+] as const;
+
 /** Parameters of the caches' profiles, config file `rascal.properties`. */
 export const CACHE_PARAMETERS = [
   'health.polling.url',

@@ -40,6 +40,8 @@ export interface GuardConditions {
   readonly intervalMs: number;
   readonly nowMs: number;
   readonly pollingProtocol: PollingProtocol;
+  /** True if snapshots come from a CDN file. It only changes the advice. */
+  readonly isFile?: boolean;
 }
 
 /** New poll settings have failed at caches that answer today. */
@@ -92,7 +94,7 @@ export class ShrinkGuard {
   problem(
     inForce: GuardedSnapshot | undefined,
     fresh: GuardedSnapshot,
-    { holdMs, intervalMs, nowMs, pollingProtocol }: GuardConditions,
+    { holdMs, intervalMs, nowMs, pollingProtocol, isFile = false }: GuardConditions,
     failure: TrialFailure | null = null,
   ): string | undefined {
     if (inForce === undefined || isSame(inForce, fresh)) return this.#accept();
@@ -109,14 +111,16 @@ export class ShrinkGuard {
     this.#lost = lost;
     const reason = [describeLosses(losses), failure?.reason].filter(Boolean).join('; ');
     this.#hold = { reason, untilMs: isBroken ? null : nowMs + leftMs };
+    const source = isFile ? 'the file' : 'Traffic Ops';
     const untilCorrected =
       failure === null
-        ? 'until Traffic Ops is corrected; caches that monitors should not poll must be ONLINE or OFFLINE'
-        : 'until Traffic Ops is corrected, or the caches answer with the new settings';
+        ? `until ${source} is corrected; caches that monitors should not poll must be ONLINE or OFFLINE`
+        : `until ${source} is corrected, or the caches answer with the new settings`;
     const end = isBroken
       ? untilCorrected
-      : `until ${new Date(nowMs + leftMs).toISOString()}, or until Traffic Ops has them again`;
-    return `${reason}: held back ${end}; to take a cache out meanwhile, use ADMIN_DOWN, which applies immediately; OFFLINE does not apply, because snapshots omit such caches; to use the whole snapshot now, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
+      : `until ${new Date(nowMs + leftMs).toISOString()}, or until ${source} has them again`;
+    const offline = isFile ? '' : '; OFFLINE does not apply, because snapshots omit such caches';
+    return `${reason}: held back ${end}; to take a cache out meanwhile, use ADMIN_DOWN, which applies immediately${offline}; to use the whole snapshot now, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
   }
 
   /** Call when the latest snapshot is rejected for another reason. The hold timer keeps its value. */

@@ -24,8 +24,9 @@ import {
   whileHeldBack,
 } from './shrink-guard.ts';
 
-/** Both documents, as Traffic Ops has just sent them. */
+/** Both documents, as Traffic Ops has just sent them, or as made from a CDN file. */
 export interface Fetched {
+  readonly source: 'traffic-ops' | 'file';
   readonly cdn: CdnName;
   readonly monitoring: { readonly value: MonitoringConfig; readonly document: GzippedDocument };
   readonly crConfig: CrConfig;
@@ -61,13 +62,19 @@ export class SnapshotIntake {
    *
    * @throws SnapshotRejected if it is refused or held back
    */
-  async offer({ cdn, monitoring, crConfig, remoteAddress }: Fetched): Promise<void> {
+  async offer({ source, cdn, monitoring, crConfig, remoteAddress }: Fetched): Promise<void> {
     const state = this.#state;
     state.remoteAddress = remoteAddress;
     const fresh = { crConfig, monitoring: monitoring.value };
     await this.#preferRecentBackups(cdn, fresh);
-    const refusal = crConfigProblem(crConfig.stats, state.previousOf(cdn), this.#clock.now());
-    const inForce = state.accepted?.snapshot.cdn === cdn ? state.accepted.snapshot : undefined;
+    // A file may go back to an earlier date, and must not get past the guard by naming another CDN.
+    const isFile = source === 'file';
+    const refusal = crConfigProblem(
+      crConfig.stats,
+      isFile ? undefined : state.previousOf(cdn),
+      this.#clock.now(),
+    );
+    const inForce = isFile || state.accepted?.snapshot.cdn === cdn ? state.accepted?.snapshot : undefined;
     const failure = refusal === undefined && inForce !== undefined ? await this.#try(inForce, fresh) : null;
     if (failure === 'pending' || this.#signal.aborted) return;
     const nowMs = this.#clock.now();
@@ -81,7 +88,7 @@ export class SnapshotIntake {
     }
     state.addHistory(null, remoteAddress, crConfig.stats, nowMs);
     state.setbacks.accept(dateMsOf(crConfig.stats), monitoring.document, nowMs);
-    await this.#accept({ cdn, ...fresh, source: 'traffic-ops' }, monitoring.document);
+    await this.#accept({ cdn, ...fresh, source }, monitoring.document);
     await this.#saveBackups(crConfig.document, monitoring.document);
   }
 
@@ -114,7 +121,13 @@ export class SnapshotIntake {
 
   #guardConditions(nowMs: number): GuardConditions {
     const { shrinkHoldMs: holdMs } = this.#options;
-    return { holdMs, intervalMs: this.intervalMs, nowMs, pollingProtocol: this.#pollingProtocol };
+    return {
+      holdMs,
+      intervalMs: this.intervalMs,
+      nowMs,
+      pollingProtocol: this.#pollingProtocol,
+      isFile: this.#options.cdnFile !== undefined,
+    };
   }
 
   get #pollingProtocol(): PollingProtocol {

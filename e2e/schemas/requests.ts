@@ -83,6 +83,13 @@ export function urlsOf({ paths }: OpenApiDocument, { caches, service, site }: Na
       ...[`/api/cache?name=${name}`, `/api/cache-history?cache=${name}`],
       `/api/cache-polls?cache=${name}&hops=1`,
     ]),
+    ...[...caches, 'none', `${cache}?family=ipv4`, `${cache}?family=wrong`].map(
+      (name) => `/api/cache-health/${name}`,
+    ),
+    ...[
+      `/api/targets?state=available,down&cachegroup=${site}&name=${cache}&port=9100`,
+      '/api/targets?port=0',
+    ],
     ...['incidents', 'changes'].flatMap((name) => [`/api/${name}?${history}`, `/api/${name}?only=wrong`]),
     ...['/api/trends?range=7d', '/api/trends?range=wrong', '/api/events?after=0'],
     reportPath({ group: 'other', monitor: 'other', cursor: 0, snapshotDate: 0, heldBackDate: 0 }),

@@ -110,7 +110,10 @@ export async function checkSiteHosts(
   if (missing.length < hosts.length)
     report.warn(`${problem}; other sites refuse it if that leads to this monitor`);
   else
-    report.fail('files', `${problem}; other sites refuse it; replace it, or correct the URL in Traffic Ops`);
+    report.fail(
+      'files',
+      `${problem}; other sites refuse it; replace it, or correct the URL in Traffic Ops or the CDN file`,
+    );
 }
 
 /** Clients may find another path than the one through an outdated CA, so only the first certificate can fail. */

@@ -6,8 +6,9 @@ import { needsCrConfigServices } from '../../common/traffic-ops/cr-config-servic
 import { loadCrConfigServices } from '../../common/traffic-ops/load-documents.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import { type CheckArguments, parseCheckArguments } from '../config/arguments.ts';
+import { readCdnFile } from '../config/open-cdn-file.ts';
 import type { Environment } from '../config/read-settings.ts';
-import { type Settings, shortHostname } from '../config/settings.ts';
+import { cdnFileName, type Settings, shortHostname } from '../config/settings.ts';
 import { type AssignmentState, MissingAssignmentError } from '../distributed/group-plan.ts';
 import { plural } from '../pipeline/cache-plan.ts';
 import { familiesOfHost } from '../pipeline/host-families.ts';
@@ -21,7 +22,7 @@ import { checkCredentialsDir, checkMonitorLocations } from './locations.ts';
 import { parameterWarnings } from './parameters.ts';
 import { protectionLines } from './protections.ts';
 import { Report } from './report.ts';
-import { type CheckedSettings, checkSettingsFiles } from './settings-files.ts';
+import { type CheckedSettings, checkSettingsFiles, reportRefusal } from './settings-files.ts';
 import { fallbackSnapshot, storedSnapshots, warnIfHeldBack } from './stored-snapshot.ts';
 import { fetchSnapshot } from './traffic-ops.ts';
 
@@ -54,8 +55,12 @@ async function check(args: CheckArguments, options: CheckOptions, report: Report
   const self = monitorName(settings.isValid ? shortHostname(settings) : '');
   const isFilesOnly = args.depth === 'files' || !settings.isValid;
   const assignment = await checkAssignment({ ...options, settings: monitor, self, isFilesOnly }, report);
-  if (args.depth === 'files' || !settings.isValid) return;
-  const snapshot = await findSnapshot(settings, options, report);
+  if (!settings.isValid) return;
+  // Reading a CDN file from disk needs no network.
+  if (isFilesOnly && settings.ops.cdnFile === '') return;
+  const find = cdnFileName(settings.ops) === null ? findSnapshot : checkCdnFile;
+  const snapshot = await find(settings, options, report);
+  if (isFilesOnly) return;
   if (snapshot !== null && monitor.site !== null) await checkSiteHosts(monitor.site, snapshot, report);
   const plan = snapshot && (await checkPlan(snapshot, settings, assignment, report));
   if (plan !== null && args.depth === 'caches')
@@ -81,6 +86,22 @@ async function checkFiles(
     await checkMonitorLocations(monitor, report);
   }
   return settings;
+}
+
+async function checkCdnFile(
+  settings: Settings,
+  { userAgent }: CheckOptions,
+  report: Report,
+): Promise<Snapshot | null> {
+  try {
+    const snapshot = await readCdnFile(settings, { userAgent, log: report.log });
+    report.ok(`${cdnFileName(settings.ops)} is valid`);
+    await warnIfHeldBack(snapshot, settings, await storedSnapshots(settings, report), report);
+    return snapshot;
+  } catch (error) {
+    reportRefusal(error, report);
+    return null;
+  }
 }
 
 /** Like a start, it uses the stored snapshot if Traffic Ops has none. */
@@ -132,7 +153,8 @@ async function checkPlan(
       ...{ settings: settings.monitor, self: monitorName(shortHostname(settings)) },
     });
     report.warnByProfile([...plan.warnings, ...quorumWarnings(plan)]);
-    for (const line of protectionLines(plan.caches.health.monitoredCaches)) report.note(line);
+    for (const line of protectionLines(plan.caches.health.monitoredCaches, snapshot.source === 'file'))
+      report.note(line);
     failIfNoneIsPollable(plan, report);
     return plan;
   } catch (error) {

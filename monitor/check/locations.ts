@@ -31,7 +31,7 @@ export async function checkCredentialsDir({ credentialsDir }: OpsSettings, repor
 
 async function checkBackupFiles(settings: MonitorSettings, report: Report): Promise<void> {
   const { crConfigBackupFile: crConfig, tmConfigBackupFile: monitoring } = settings;
-  const effect = 'the monitor runs, but cannot start while Traffic Ops is down';
+  const effect = 'the monitor runs, but cannot start while Traffic Ops is down or the CDN file is bad';
   for (const [key, file] of Object.entries({ crconfig: crConfig, tmconfig: monitoring })) {
     const problem = file === '' ? null : await problemOf(() => assertReplaceable(file));
     if (problem === null) continue;

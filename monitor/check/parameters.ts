@@ -1,4 +1,6 @@
 /** Finds the parameters in Traffic Ops that have no effect, as far as that needs no poll. */
+
+import { closestName } from '../../common/spelling.ts';
 import type { MonitoringConfig, Threshold } from '../../common/traffic-ops/monitoring.ts';
 import {
   CACHE_PARAMETERS,
@@ -8,7 +10,6 @@ import {
   THRESHOLD_PREFIX,
 } from '../../common/traffic-ops/parameters.ts';
 import { COMPUTED_STATS, isComputedStat, isTextualStat } from '../health/thresholds.ts';
-import { closestName } from './spelling.ts';
 
 interface ProfileKind {
   /** Completes "it belongs in …". */

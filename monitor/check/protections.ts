@@ -4,16 +4,17 @@ import { NO_PROTECTION, type Protection, protectionValues } from '../health/prot
 import { counted } from '../pipeline/cache-plan.ts';
 
 /** Returns a line for the profiles that have the same protections, and one for the monitors' profile. */
-export function protectionLines(caches: readonly MonitoredCache[]): string[] {
+export function protectionLines(caches: readonly MonitoredCache[], isFromFile = false): string[] {
+  const from = (configFile: string): string => (isFromFile ? '' : `, from ${configFile}`);
   const byProfile = new Map(caches.map(({ server, protection }) => [server.profile, protection]));
   const byText = Map.groupBy(byProfile, ([, protection]) => describe(protection ?? NO_PROTECTION));
   const lines = [...byText].map(([text, same]) => {
     const names = same.map(([name]) => name).sort();
-    return `protections of ${counted(names, 'profile')}, from rascal.properties: ${text}`;
+    return `protections of ${counted(names, 'profile')}${from('rascal.properties')}: ${text}`;
   });
   const percent = caches.find(({ type }) => type === 'EDGE')?.protection?.cdnMinPercent ?? 0;
   const minimum = percent > 0 ? `health.min.available.percent ${percent}` : 'none';
-  return [...lines, `protections of the monitors' profile, from rascal-config.txt: ${minimum}`];
+  return [...lines, `protections of the monitors' profile${from('rascal-config.txt')}: ${minimum}`];
 }
 
 function describe(protection: Protection): string {

@@ -14,6 +14,7 @@ import {
   type SettingsRead,
   urlMissing,
 } from '../config/read-settings.ts';
+import { hasSource } from '../config/settings.ts';
 import { readText } from '../config/text-file.ts';
 import { logUnknownKeys } from '../config/unknown-key.ts';
 import type { Report } from './report.ts';
@@ -38,16 +39,19 @@ export async function checkSettingsFiles(
   let checked: CheckedSettings;
   try {
     checked = { isValid: true, ...(await readStartSettings(files, environment)) };
-    report.ok(`${files.config} and ${files.opsCfg} are valid`);
+    if (files.cdn === undefined) report.ok(`${files.config} and ${files.opsCfg} are valid`);
+    else if (files.config !== '') report.ok(`${files.config} is valid`);
   } catch (error) {
     reportRefusal(error, report);
-    checked = await readSeparately(files, environment, report);
+    checked = files.cdn
+      ? { isValid: false, monitor: null, ops: null }
+      : await readSeparately(files, environment, report);
   }
   const { monitor, ops } = checked;
   logUnknownKeys({ monitor: monitor ?? NO_WARNINGS, ops: ops ?? NO_WARNINGS }, report.log);
   const risk = ops && connectionRisk(ops);
   if (risk !== null) report.warn(risk);
-  if (checked.isValid && checked.ops.url === '')
+  if (checked.isValid && !hasSource(checked.ops))
     report.warn(
       `${urlMissing(files.opsCfg, checked.ops).message}; until then the monitor gets no new snapshot`,
     );
@@ -71,7 +75,7 @@ async function readSeparately(
   const ops = await readAgain(files.opsCfg, report, async (text) => {
     const { values, warnings, problems } = readKeys(OPS_KEYS, text, files.opsCfg, IGNORED);
     const partial = { ...values, ...warnings };
-    const lacksUrl = values.url === '' && !problems.some((problem) => /^"url"/i.test(problem));
+    const lacksUrl = !hasSource(values) && !problems.some((problem) => /^"url"/i.test(problem));
     if (lacksUrl && monitor !== null && !(await hasSnapshot(monitor)))
       reportRefusal(urlMissing(files.opsCfg, partial), report);
     return readOpsSettings(files.opsCfg, environment).catch((error: unknown) => {
@@ -101,7 +105,7 @@ async function readAgain<Value>(
   }
 }
 
-function reportRefusal(error: unknown, report: Report): void {
+export function reportRefusal(error: unknown, report: Report): void {
   if (!(error instanceof SettingsError)) throw error;
   for (const problem of error.problems) report.fail('files', `${error.file}: ${problem}`);
 }

@@ -57,14 +57,16 @@ export async function warnIfHeldBack(
   const stored = await backups.loadSince(nowMs - RECENT_BACKUP_MS);
   if (stored?.crConfig.stats.CDN_name !== fresh.cdn) return;
   const previous = { cdn: fresh.cdn, stats: stored.crConfig.stats, acceptedAt: stored.inForceMs };
+  const isFile = fresh.source === 'file';
   const conditions = {
+    isFile,
     holdMs: monitor.snapshotShrinkHoldMs,
     intervalMs: monitor.monitorConfigPollingIntervalMs,
     nowMs,
     pollingProtocol: monitor.cachePollingProtocol,
   };
   const problem =
-    crConfigProblem(fresh.crConfig.stats, previous, nowMs) ??
+    crConfigProblem(fresh.crConfig.stats, isFile ? undefined : previous, nowMs) ??
     new ShrinkGuard().problem(stored, fresh, conditions);
   if (problem !== undefined)
     report.warn(`a running monitor keeps the snapshot in its backup files instead of this one: ${problem}`);

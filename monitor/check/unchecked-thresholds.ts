@@ -1,5 +1,6 @@
 import type { CacheName, ProfileName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import { closestName } from '../../common/spelling.ts';
 import { THRESHOLD_PREFIX } from '../../common/traffic-ops/parameters.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { checkedStat, rawStat, whyUnchecked } from '../health/thresholds.ts';
@@ -7,7 +8,6 @@ import type { Vitals } from '../health/vitals.ts';
 import type { PayloadStats } from '../parse/sample.ts';
 import { counted } from '../pipeline/cache-plan.ts';
 import { meantStatistic } from './parameters.ts';
-import { closestName } from './spelling.ts';
 
 /** One threshold of one profile. */
 interface Usage {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { LISTEN_RULE } from '../../common/listen-address.ts';
 import { asksForCheck, parseArguments, parseCheckArguments } from './arguments.ts';
 
 describe('the command line', () => {
@@ -17,12 +18,35 @@ describe('the command line', () => {
     assert.equal(parseArguments(['--opsCfg=a=b', '--config=c']).opsCfg, 'a=b');
   });
 
-  const usage = 'usage: traffic-monitor --opsCfg FILE --config FILE';
+  test('--cdn needs no other argument, and listens on loopback', () => {
+    assert.deepEqual(parseArguments(['--cdn', '/y']), {
+      opsCfg: '',
+      config: '',
+      cdn: { file: '/y', listen: '127.0.0.1:8080' },
+    });
+    assert.deepEqual(parseArguments(['--cdn=/y', '--listen', ':81', '--config', '/c']), {
+      opsCfg: '',
+      config: '/c',
+      cdn: { file: '/y', listen: ':81' },
+    });
+  });
+
+  const usage =
+    'usage: traffic-monitor --opsCfg FILE --config FILE, or --cdn FILE [--listen ADDRESS] [--config FILE]';
   const wrong: [argv: string[], message: string][] = [
-    [[], 'The --opsCfg argument is required'],
-    [['--config', '/c'], 'The --opsCfg argument is required'],
-    [['--opsCfg=', '--config', '/c'], 'The --opsCfg argument is required'],
+    [[], 'The --opsCfg argument is required, or --cdn to run without Traffic Ops'],
+    [['--config', '/c'], 'The --opsCfg argument is required, or --cdn to run without Traffic Ops'],
+    [
+      ['--opsCfg=', '--config', '/c'],
+      'The --opsCfg argument is required, or --cdn to run without Traffic Ops',
+    ],
     [['--opsCfg', '/o'], 'The --config argument is required'],
+    [
+      ['--cdn', '/y', '--opsCfg', '/o'],
+      'use either --cdn or --opsCfg; traffic_ops.cfg can name the file in "cdnFile"',
+    ],
+    [['--listen', ':80'], '--listen needs --cdn; with --opsCfg, set "httpListener" in that file'],
+    [['--cdn', '/y', '--listen', '8080'], `--listen is "8080": must be ${LISTEN_RULE}`],
     [['--opsCfg', '--config', '/c'], `--opsCfg needs a file after it; ${usage}`],
     [['--config'], `--config needs a file after it; ${usage}`],
     [['--opscfg', '/o'], `Unknown argument --opscfg; ${usage}`],

@@ -1,10 +1,13 @@
+import { LISTEN_RULE, listenAddress } from '../../common/listen-address.ts';
 import { type Program, startedAs } from '../../common/program-info.ts';
 
 export interface Arguments {
-  /** Path of `traffic_ops.cfg`. */
+  /** Path of `traffic_ops.cfg`; empty with `cdn`. */
   readonly opsCfg: string;
-  /** Path of `traffic_monitor.cfg`. */
+  /** Path of `traffic_monitor.cfg`; it may be empty with `cdn`. */
   readonly config: string;
+  /** The values of `--cdn` and `--listen`, which replace `traffic_ops.cfg`. */
+  readonly cdn?: { readonly file: string; readonly listen: string };
 }
 
 /** The arguments of `--check`. */
@@ -19,16 +22,22 @@ export interface CheckArguments extends Arguments {
 
 const usageOf = (command: string): string => `usage: ${command} --opsCfg FILE --config FILE`;
 
+const CDN_USAGE = '--cdn FILE [--listen ADDRESS] [--config FILE]';
+const DEFAULT_LISTEN = '127.0.0.1:8080';
+
 /** The monitor's command name and help text. */
 export const MONITOR: Program = {
   command: 'traffic-monitor',
   module: 'monitor/main',
   help: (command) => `${usageOf(command)}
+       ${command} ${CDN_USAGE}
 
 Polls the caches of a CDN and serves their availability to Traffic Router, as Apache Traffic Monitor does.
 
   --opsCfg FILE   traffic_ops.cfg: URL of Traffic Ops, user, password, CDN, and the port to serve on
   --config FILE   traffic_monitor.cfg: logs, intervals, limits; {} is enough
+  --cdn FILE      a YAML file that lists the caches, instead of Traffic Ops; see docs/cdn-file.md
+  --listen ADDR   with --cdn: the address to serve on (default ${DEFAULT_LISTEN}; :8080 is every interface)
   --check         check the files, log in to Traffic Ops, read the snapshot and exit; safe beside a running monitor
   --files-only    with --check: check only the files, without using the network
   --for-reload    with --files-only: only warn of expired certificates, which need not stop a reload
@@ -60,17 +69,32 @@ sources and of the npm package.`,
  * @throws {Error} naming the argument that is missing, unknown or has no file
  */
 export function parseArguments(argv: readonly string[]): Arguments {
-  const files = { opsCfg: '', config: '' };
+  const given = new Map<string, string>();
   const args = argv[Symbol.iterator]();
   for (const arg of args) {
-    const { name, value } = /^--?(?<name>opsCfg|config)(?:=(?<value>.*))?$/s.exec(arg)?.groups ?? {};
-    if (name !== 'opsCfg' && name !== 'config')
-      throw new Error(`Unknown argument ${arg}; ${usageOf(startedAs(MONITOR))}`);
-    files[name] = value ?? fileAfter(name, args.next().value);
+    const { name, value } =
+      /^--?(?<name>opsCfg|config|cdn|listen)(?:=(?<value>.*))?$/s.exec(arg)?.groups ?? {};
+    if (name === undefined)
+      throw new Error(`Unknown argument ${arg}; ${usageOf(startedAs(MONITOR))}, or ${CDN_USAGE}`);
+    given.set(name, value ?? valueAfter(name, args.next().value));
   }
-  if (files.opsCfg === '') throw new Error('The --opsCfg argument is required');
-  if (files.config === '') throw new Error('The --config argument is required');
-  return files;
+  const { opsCfg = '', config = '', cdn = '', listen } = Object.fromEntries(given);
+  if (cdn !== '') {
+    if (opsCfg !== '')
+      throw new Error('use either --cdn or --opsCfg; traffic_ops.cfg can name the file in "cdnFile"');
+    return { opsCfg, config, cdn: { file: cdn, listen: checkedListen(listen ?? DEFAULT_LISTEN) } };
+  }
+  if (listen !== undefined)
+    throw new Error('--listen needs --cdn; with --opsCfg, set "httpListener" in that file');
+  if (opsCfg === '')
+    throw new Error('The --opsCfg argument is required, or --cdn to run without Traffic Ops');
+  if (config === '') throw new Error('The --config argument is required');
+  return { opsCfg, config };
+}
+
+function checkedListen(address: string): string {
+  if (listenAddress(address) !== undefined) return address;
+  throw new Error(`--listen is ${JSON.stringify(address)}: must be ${LISTEN_RULE}`);
 }
 
 /** Returns the name of a flag of the check, with one dash or two, or undefined for any other argument. */
@@ -99,8 +123,10 @@ export function parseCheckArguments(argv: readonly string[]): CheckArguments {
   };
 }
 
-function fileAfter(name: string, arg: string | undefined): string {
+function valueAfter(name: string, arg: string | undefined): string {
   if (arg === undefined || arg.startsWith('-'))
-    throw new Error(`--${name} needs a file after it; ${usageOf(startedAs(MONITOR))}`);
+    throw new Error(
+      `--${name} needs ${name === 'listen' ? 'an address' : 'a file'} after it; ${usageOf(startedAs(MONITOR))}, or ${CDN_USAGE}`,
+    );
   return arg;
 }

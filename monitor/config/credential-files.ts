@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import { UNDECODABLE } from '../../common/text-encoding.ts';
 import {
   type ClientCertificate,
   certificateSummary,
@@ -10,7 +11,7 @@ import {
   validityProblem,
 } from '../../common/traffic-ops/client-certificate.ts';
 import type { OpsSettings } from './settings.ts';
-import { readText, UNDECODABLE } from './text-file.ts';
+import { readText } from './text-file.ts';
 
 /** The credentials that the files of `credentialsDir` hold. */
 export type Credentials = Partial<Pick<OpsSettings, 'username' | 'password' | 'ca'>>;

@@ -2,13 +2,25 @@ import { MONITOR_KEYS } from './monitor-keys.ts';
 import { type Parsed, readKeys, SettingsError, type ValuesOf } from './read-keys.ts';
 import type { MonitorSettings, SiteSettings } from './settings.ts';
 
+/** With `--cdn`, a monitor writes no files unless it is told to, and logs each edit that it applies. */
+export const KEYS_WITH_CDN_FLAG: typeof MONITOR_KEYS = {
+  ...MONITOR_KEYS,
+  crconfig_backup_file: { ...MONITOR_KEYS.crconfig_backup_file, initial: '' },
+  tmconfig_backup_file: { ...MONITOR_KEYS.tmconfig_backup_file, initial: '' },
+  log_location_info: { ...MONITOR_KEYS.log_location_info, initial: { to: 'stdout' } },
+};
+
 /**
  * Parses `traffic_monitor.cfg`. `file` is only used in messages.
  *
  * @throws {SettingsError} naming every invalid key.
  */
-export function parseMonitorSettings(text: string, file: string): Parsed<MonitorSettings> {
-  const { values, warnings, problems } = readKeys(MONITOR_KEYS, text, file);
+export function parseMonitorSettings(
+  text: string,
+  file: string,
+  keys = MONITOR_KEYS,
+): Parsed<MonitorSettings> {
+  const { values, warnings, problems } = readKeys(keys, text, file);
   if (values.developer_caches.length > 0 && hasAssignmentDocument(values))
     problems.push(
       '"developer_caches" cannot be used with "assignment_file" or "assignment_config_map": remove one of them',

@@ -16,6 +16,8 @@ describe('traffic_ops.cfg', () => {
       clientCertFile: '',
       clientKeyFile: '',
       url: '',
+      cdnFile: '',
+      cdnConfigMap: '',
       insecure: false,
       cdnName: '',
       httpListener: ':80',
@@ -27,6 +29,14 @@ describe('traffic_ops.cfg', () => {
     });
   });
 
+  test('names only one source of snapshots', () => {
+    assert.equal(from({ cdnFile: '/cdn.yaml' }).cdnFile, '/cdn.yaml');
+    assert.throws(
+      () => from({ url: 'https://to.example.net', cdnFile: '/cdn.yaml' }),
+      /"url" and "cdnFile" exclude each other/,
+    );
+  });
+
   test('sets what it names, in any case', () => {
     const file = {
       username: 'tm',
@@ -35,6 +45,8 @@ describe('traffic_ops.cfg', () => {
       clientCertFile: '/client.crt',
       clientKeyFile: '/client.key',
       url: 'https://to.example.net',
+      cdnFile: '',
+      cdnConfigMap: '',
       insecure: true,
       cdnName: 'cdn1',
       httpListener: '127.0.0.1:8080',

@@ -22,7 +22,13 @@ export const OPS_KEYS = {
     rule: 'an http or https URL, e.g. "https://to.example.net"',
     as: (url) => (url === '' || isHttp(url) ? url.replace(/\/$/, '') : undefined),
     meaning:
-      'Base http(s) URL of Traffic Ops. Required unless backup files or `snapshot_seed_dir` exist. Credentials in it are sent as Basic authentication and never shown.',
+      'Base http(s) URL of Traffic Ops. Required unless there is a CDN file, backup files or `snapshot_seed_dir`. Credentials in it are sent as Basic authentication and never shown.',
+  }),
+  cdnFile: string('', { type: 'path', meaning: 'A [CDN file](cdn-file.md), instead of `url`.', isNew: true }),
+  cdnConfigMap: string('', {
+    meaning:
+      "A ConfigMap in the pod's namespace with a CDN file in the key `cdn.yaml`, instead of `url`. The operator sets it.",
+    isNew: true,
   }),
   credentialsDir: string('', {
     type: 'path',
@@ -69,6 +75,8 @@ export const IGNORED: ReadonlySet<string> = new Set(['usingdummyto']);
  */
 export function parseOpsSettings(text: string, file: string): Parsed<OpsSettings> {
   const { values, warnings, problems } = readKeys(OPS_KEYS, text, file, IGNORED);
+  const sources = (['url', 'cdnFile', 'cdnConfigMap'] as const).filter((name) => values[name] !== '');
+  if (sources.length > 1) problems.push(`"${sources.join('" and "')}" exclude each other: keep one`);
   if (values.httpsListener !== '') {
     const absent = (['certFile', 'keyFile'] as const).filter((name) => values[name] === '');
     if (absent.length > 0) {

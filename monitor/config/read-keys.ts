@@ -1,6 +1,6 @@
+import { UNDECODABLE } from '../../common/text-encoding.ts';
 import { type JsonMember, JsonSyntaxError, jsonMembers } from './json-members.ts';
 import type { Key } from './key-kinds.ts';
-import { UNDECODABLE } from './text-file.ts';
 
 /**
  * A settings file cannot be used. The message lists all problems in one line. It leaves out whether a restart or

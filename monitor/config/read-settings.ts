@@ -3,10 +3,11 @@ import { messageOf } from '../../common/log.ts';
 import type { Arguments } from './arguments.ts';
 import { contextWith } from './cache-authorities.ts';
 import { type Credentials, readClientCertificate, readCredentials } from './credential-files.ts';
-import { parseMonitorSettings } from './monitor-settings.ts';
+import { MONITOR_KEYS } from './monitor-keys.ts';
+import { KEYS_WITH_CDN_FLAG, parseMonitorSettings } from './monitor-settings.ts';
 import { parseOpsSettings } from './ops-settings.ts';
 import { type Parsed, SettingsError } from './read-keys.ts';
-import type { MonitorSettings, OpsSettings, Settings } from './settings.ts';
+import { hasSource, type MonitorSettings, type OpsSettings, type Settings } from './settings.ts';
 import { readText } from './text-file.ts';
 import { adviceFor, isOpsFile } from './unknown-key.ts';
 
@@ -30,17 +31,20 @@ export async function readStartSettings(
 ): Promise<SettingsRead> {
   const settings = await readSettings(files, environment);
   const { monitor, ops } = settings;
-  if (ops.url === '' && !(await hasSnapshot(monitor))) throw urlMissing(files.opsCfg, ops);
+  if (!hasSource(ops) && !(await hasSnapshot(monitor))) throw urlMissing(files.opsCfg, ops);
   return settings;
 }
 
 /** Reads both files. @throws {SettingsError} if either is unreadable or invalid; then neither is used. */
 export async function readSettings(files: Arguments, environment: Environment = {}): Promise<SettingsRead> {
-  const text = await contentOf(files.config);
-  const monitor = parseMonitorSettings(text, files.config);
+  const { cdn } = files;
+  const text = files.config === '' ? '{}' : await contentOf(files.config);
+  const monitor = parseMonitorSettings(text, files.config, cdn ? KEYS_WITH_CDN_FLAG : MONITOR_KEYS);
   if (monitor.cachePollingCaFile !== null) await checkAuthorities(monitor.cachePollingCaFile, files.config);
-  const ops = await readOpsSettings(files.opsCfg, environment);
-  if (ops.url === '' && isOpsFile(text))
+  const ops = cdn
+    ? parseOpsSettings(JSON.stringify({ cdnFile: cdn.file, httpListener: cdn.listen }), 'the arguments')
+    : await readOpsSettings(files.opsCfg, environment);
+  if (!hasSource(ops) && isOpsFile(text))
     throw new SettingsError(files.config, [
       'it has only keys of traffic_ops.cfg: are the files of --opsCfg and --config swapped?',
     ]);

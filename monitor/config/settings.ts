@@ -126,6 +126,10 @@ export interface OpsSettings {
   readonly clientCertificate?: ClientCertificate;
   /** The base URL, without a trailing slash. */
   readonly url: string;
+  /** A CDN file that replaces Traffic Ops, or empty. */
+  readonly cdnFile: string;
+  /** A ConfigMap with such a file, or empty. */
+  readonly cdnConfigMap: string;
   readonly insecure: boolean;
   /** May be empty, because Traffic Ops knows this monitor's CDN. */
   readonly cdnName: string;
@@ -142,6 +146,13 @@ export interface Settings {
   readonly monitor: MonitorSettings;
   readonly ops: OpsSettings;
 }
+
+/** Returns the name of the CDN file or its ConfigMap, or null if snapshots come from Traffic Ops. */
+export const cdnFileName = ({ cdnFile, cdnConfigMap }: OpsSettings): string | null =>
+  cdnConfigMap === '' ? cdnFile || null : `ConfigMap ${cdnConfigMap}`;
+
+/** Returns true if the settings name Traffic Ops or a CDN file. */
+export const hasSource = (ops: OpsSettings): boolean => ops.url !== '' || cdnFileName(ops) !== null;
 
 /** Read once: if the host is renamed later, Traffic Ops and the peers still use the old name. */
 const hostnameAtStart = os.hostname();

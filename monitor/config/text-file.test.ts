@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext, test } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { decodeText, WatchedFile } from './text-file.ts';
+import { decodeText } from '../../common/text-encoding.ts';
+import { WatchedFile } from './text-file.ts';
 
 describe('a text file is read as editors save it', () => {
   const text = '{"url": "https://straße.example.net"}\r\n';

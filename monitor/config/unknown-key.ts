@@ -1,4 +1,5 @@
 import type { Log } from '../../common/log.ts';
+import { differenceOf, lettersOf } from '../../common/spelling.ts';
 import { MONITOR_KEYS } from './monitor-keys.ts';
 import { OPS_KEYS } from './ops-settings.ts';
 import type { KeyWarnings } from './read-keys.ts';
@@ -77,8 +78,6 @@ export function isOpsFile(text: string): boolean {
 }
 
 /** One file uses snake_case and the other camelCase, which is easy to mix up. */
-const lettersOf = (key: string): string => key.toLowerCase().replace(/[^a-z\d]/g, '');
-
 const sameLetters = (key: string, file: SettingsFile): string | undefined =>
   FILES[file].find((known) => lettersOf(known) === lettersOf(key));
 
@@ -90,14 +89,4 @@ function nearest(key: string, file: SettingsFile): readonly string[] {
     .filter(({ known, difference }) => difference <= Math.min(2, known.length / 3));
   const min = Math.min(...near.map(({ difference }) => difference));
   return near.filter(({ difference }) => difference === min).map(({ known }) => known);
-}
-
-/** Counts the letters between the common prefix and the common suffix, in the longer string. */
-export function differenceOf(a: string, b: string): number {
-  const longer = Math.max(a.length, b.length);
-  let start = 0;
-  while (start < longer && a[start] === b[start]) start++;
-  let end = 0;
-  while (end < Math.min(a.length, b.length) - start && a.at(-1 - end) === b.at(-1 - end)) end++;
-  return longer - start - end;
 }

@@ -74,7 +74,7 @@ export class DistributedMode {
       onStatuses: (group) => {
         const { size } = this.verdicts.statuses;
         log.info(
-          `group ${group} has a newer snapshot: its status applies to ${size} caches until Traffic Ops sends it`,
+          `group ${group} has a newer snapshot: its status applies to ${size} caches until this monitor has it too`,
         );
         options.onStatuses();
       },

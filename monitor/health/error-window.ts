@@ -19,7 +19,8 @@ export function responseCounts(stats: PayloadStats): ResponseCounts | null {
 /** Returns why the polls of a format give no share of 5xx, or null if they can give one. */
 export function whyErrorsAreUncounted(pollingFormat: string, statPolling: boolean): string | null {
   const format = pollingFormat || 'astats';
-  if (['vstats', 'prometheus', 'noop'].includes(format)) return `the format ${format} does not count 5xx`;
+  if (['vstats', 'prometheus', 'noop', 'none'].includes(format))
+    return `the format ${format} does not count 5xx`;
   if (statPolling || !format.startsWith('astats')) return null;
   return `the format ${format} counts 5xx only in stat polls, and stat_polling is false`;
 }

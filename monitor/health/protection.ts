@@ -1,6 +1,6 @@
 /** Reads the parameters of docs/protection.md. */
 import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
-import type { ProtectionParameter } from '../../common/traffic-ops/parameters.ts';
+import { PROTECTION_RANGES, type ProtectionParameter } from '../../common/traffic-ops/parameters.ts';
 
 /** How a cache is protected from its health checks. A value of 0 turns its rule off. */
 export interface Protection {
@@ -24,24 +24,12 @@ export const NO_PROTECTION: Protection = {
   maxErrorPercent: 0,
 };
 
-interface Range {
-  readonly min: number;
-  readonly max: number;
-  readonly isWhole: boolean;
-}
-
-const PERCENT: Range = { min: 0, max: 100, isWhole: false };
-const POLLS: Range = { min: 1, max: 100, isWhole: true };
-
-/** The status gives the end of a hold without a date, so it must be well below twelve hours away. */
-const MAX_HOLD_MS = 6 * 3_600_000;
-
-const PARAMETERS: readonly (readonly [ProtectionParameter, keyof Protection, Range])[] = [
-  ['health.min.available.percent', 'minPercent', PERCENT],
-  ['health.fall', 'fall', POLLS],
-  ['health.rise', 'rise', POLLS],
-  ['health.hold.max.ms', 'maxHoldMs', { min: 0, max: MAX_HOLD_MS, isWhole: true }],
-  ['health.errors.max.percent', 'maxErrorPercent', PERCENT],
+const PARAMETERS: readonly (readonly [ProtectionParameter, keyof Protection])[] = [
+  ['health.min.available.percent', 'minPercent'],
+  ['health.fall', 'fall'],
+  ['health.rise', 'rise'],
+  ['health.hold.max.ms', 'maxHoldMs'],
+  ['health.errors.max.percent', 'maxErrorPercent'],
 ];
 
 /** The protections of a profile's edge caches and of its other caches. Undefined means none. */
@@ -78,9 +66,9 @@ function readProfile(profile: Profile, config: MonitoringConfig): ProfileProtect
   if (found !== undefined && (found.edge?.cdnMinPercent ?? 0) === cdnMinPercent) return found;
   const warnings: string[] = [];
   const own = { ...NO_PROTECTION };
-  for (const [name, key, range] of PARAMETERS) {
+  for (const [name, key] of PARAMETERS) {
     const warn = (warning: string): void => void warnings.push(`profile "${profile.name}": ${warning}`);
-    own[key] = readNumber(name, profile.protection?.[name], range, warn);
+    own[key] = readNumber(name, profile.protection?.[name], warn);
   }
   const isOn = PARAMETERS.some(([, key]) => own[key] !== NO_PROTECTION[key]);
   const other = isOn ? own : undefined;
@@ -91,15 +79,15 @@ function readProfile(profile: Profile, config: MonitoringConfig): ProfileProtect
 
 function readCdnMinimum({ parameters }: MonitoringConfig, warn: (warning: string) => void): number {
   const name = 'health.min.available.percent';
-  return readNumber(name, parameters.get(name), PERCENT, (text) => warn(`the monitors' profile: ${text}`));
+  return readNumber(name, parameters.get(name), (text) => warn(`the monitors' profile: ${text}`));
 }
 
 /** Traffic Ops sends anything but a whole number as a string. */
 const DECIMAL = /^\s*(\d+(?:\.\d+)?)\s*(%?)\s*$/;
 
 /** Returns the lowest value, which turns the rule off, if the parameter is missing or invalid. */
-function readNumber(name: string, given: unknown, range: Range, warn: (warning: string) => void): number {
-  const { min, max, isWhole } = range;
+function readNumber(name: ProtectionParameter, given: unknown, warn: (warning: string) => void): number {
+  const { min, max, isWhole } = PROTECTION_RANGES[name];
   if (given === undefined) return min;
   const [, digits, percentSign] = (typeof given === 'string' && DECIMAL.exec(given)) || [];
   const value = typeof given === 'number' ? given : percentSign && isWhole ? Number.NaN : Number(digits);

@@ -18,7 +18,7 @@ const named = (count: number) =>
 
 describe('the readiness gate', () => {
   it('is closed before there is a config', () => {
-    assert.equal(gated().gate.notReadyReason(), 'service still starting, no config from Traffic Ops yet');
+    assert.equal(gated().gate.notReadyReason(), 'service still starting, no snapshot yet');
   });
 
   it('names the caches that it waits for', () => {

@@ -53,7 +53,7 @@ export class ReadinessGate {
       const pending = this.#pending(scope);
       return pending === null ? this.#isolationReason() : `service still starting, ${pending}`;
     }
-    if (!this.#states.isConfigured) return 'service still starting, no config from Traffic Ops yet';
+    if (!this.#states.isConfigured) return 'service still starting, no snapshot yet';
     const isolated = this.#isolationReason();
     if (isolated !== null) return isolated;
     const names =

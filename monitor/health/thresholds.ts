@@ -1,5 +1,7 @@
 /** Checks the thresholds of a profile, and computes the statistics that they may refer to. */
+
 import type { Comparator, Threshold } from '../../common/traffic-ops/monitoring.ts';
+import type { MEASURED_STATS } from '../../common/traffic-ops/parameters.ts';
 import { withSign } from '../parse/numbers.ts';
 import type { PayloadStats } from '../parse/payload-stats.ts';
 import { nameInVersion10 } from './renamed-stats.ts';
@@ -76,18 +78,22 @@ const known = (value: number | undefined): number | undefined => (Number.isNaN(v
 const availableKbps = ({ vitals }: PollMetrics): number => vitals.maxKbps - vitals.kbpsOut;
 const alwaysZero: Compute = () => 0;
 
-const NUMERIC_STATS: ReadonlyMap<string, Compute> = new Map<string, Compute>([
-  ['kbps', ({ vitals }) => vitals.kbpsOut],
-  ['bandwidth', ({ vitals }) => vitals.kbpsOut],
-  ['maxKbps', ({ vitals }) => vitals.maxKbps],
-  ['availableBandwidthInKbps', availableKbps],
+const MEASURED: Readonly<Record<(typeof MEASURED_STATS)[number], Compute>> = {
+  kbps: ({ vitals }) => vitals.kbpsOut,
+  bandwidth: ({ vitals }) => vitals.kbpsOut,
+  maxKbps: ({ vitals }) => vitals.maxKbps,
+  availableBandwidthInKbps: availableKbps,
   // Truncated to whole Mbps, as in the Go monitor (D38).
-  ['availableBandwidthInMbps', (metrics) => Math.trunc(availableKbps(metrics) / 1000)],
-  ['gbps', ({ vitals }) => vitals.kbpsOut / 1_000_000],
-  ['loadavg', ({ vitals }) => vitals.loadAverage],
-  ['loadavg5', ({ vitals }) => known(vitals.loadAverage5)],
-  ['loadavg15', ({ vitals }) => known(vitals.loadAverage15)],
-  ['queryTime', ({ queryTimeMs }) => queryTimeMs],
+  availableBandwidthInMbps: (metrics) => Math.trunc(availableKbps(metrics) / 1000),
+  gbps: ({ vitals }) => vitals.kbpsOut / 1_000_000,
+  loadavg: ({ vitals }) => vitals.loadAverage,
+  loadavg5: ({ vitals }) => known(vitals.loadAverage5),
+  loadavg15: ({ vitals }) => known(vitals.loadAverage15),
+  queryTime: ({ queryTimeMs }) => queryTimeMs,
+};
+
+const NUMERIC_STATS: ReadonlyMap<string, Compute> = new Map<string, Compute>([
+  ...Object.entries(MEASURED),
   ['system.astatsLoad', alwaysZero],
   ['system.configReloadRequests', alwaysZero],
   ['system.configReloads', alwaysZero],

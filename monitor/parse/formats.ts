@@ -18,6 +18,15 @@ const IDLE_SAMPLE: Sample = Object.freeze({
 /** Reports an idle `bond0` whatever the body is. It is meant for caches that cannot be polled. */
 export const noop = payloadFormat('noop', () => IDLE_SAMPLE);
 
+const EMPTY_SAMPLE: Sample = Object.freeze({
+  ...IDLE_SAMPLE,
+  loadAverages: [0, Number.NaN, Number.NaN] as const,
+  interfaces: new Map(),
+});
+
+/** Reports no load and no capacity, for caches that are only checked for life. */
+const none = payloadFormat('none', () => EMPTY_SAMPLE);
+
 /** All formats. README.md in this folder explains how to add one. */
 export const FORMATS: readonly PayloadFormat[] = [
   astats,
@@ -26,6 +35,7 @@ export const FORMATS: readonly PayloadFormat[] = [
   vstats,
   prometheus,
   noop,
+  none,
 ];
 
 // The monitor must not hold back a snapshot for a format that it can read, even if only `FORMATS` lists it.

@@ -122,7 +122,7 @@ describe('a hostile body', () => {
         contentTypes,
         fc.constantFrom(...FORMATS),
         (payload, contentType, format) => {
-          checkOutcome(parse(format, payload, contentType));
+          checkOutcome(parse(format, payload, contentType), format.name);
           checkOutcome(parse(prometheus, payload, contentType));
         },
       );
@@ -161,7 +161,7 @@ describe('a hostile body', () => {
     it(`is read or refused in linear time: ${what}`, () => {
       for (const format of FORMATS) {
         for (const contentType of ['', 'text/csv']) {
-          checkOutcome(parse(format, bytes(body), contentType));
+          checkOutcome(parse(format, bytes(body), contentType), format.name);
         }
       }
     });
@@ -173,14 +173,14 @@ function parse(format: PayloadFormat, body: Buffer, contentType: string): ParseO
 }
 
 /** Checks an outcome: a reason is a short text; a sample has the declared types and a view that works. */
-function checkOutcome(outcome: ParseOutcome): void {
+function checkOutcome(outcome: ParseOutcome, format = ''): void {
   if (outcome.kind === 'error') {
     assert.ok(outcome.reason.length > 0 && outcome.reason.length < 1000, outcome.reason.slice(0, 100));
     return;
   }
   const { loadAverages, interfaces, timestampMs, stats } = outcome.sample;
   assert.ok(loadAverages.every((average) => typeof average === 'number'));
-  assert.ok(interfaces.size > 0);
+  assert.equal(interfaces.size > 0, format !== 'none');
   for (const { speedMbps, bytesIn, bytesOut } of interfaces.values()) {
     assert.ok(Number.isInteger(speedMbps));
     assert.ok(bytesIn >= 0n && bytesIn < 2n ** 64n && bytesOut >= 0n && bytesOut < 2n ** 64n);

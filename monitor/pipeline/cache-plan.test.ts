@@ -54,7 +54,7 @@ describe('the health config', () => {
 });
 
 describe('a warning', () => {
-  const down = 'it is unavailable until Traffic Ops is corrected';
+  const down = 'it is unavailable until that is corrected';
 
   it('names each cache that cannot be polled, and why', () => {
     const caches = [

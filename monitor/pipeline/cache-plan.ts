@@ -189,7 +189,7 @@ function unpollableWarnings(unpollable: ReadonlyMap<CacheName, string>): readonl
   const groups = [...byReason];
   const warnings = groups.slice(0, MAX_REASONS).map(([reason, [first, ...others]]) => {
     const same = others.length === 0 ? '' : `; the same applies to ${counted(others)}`;
-    return `cache ${first} ${reason}; it is unavailable until Traffic Ops is corrected${same}`;
+    return `cache ${first} ${reason}; it is unavailable until that is corrected${same}`;
   });
   const rest = groups.slice(MAX_REASONS).flatMap(([, caches]) => caches);
   if (rest.length > 0)

@@ -67,9 +67,6 @@ function* uncheckedThresholds({ monitored, polls }: CacheState): Generator<[stat
   for (const { stat } of monitored.rawThresholds) {
     if (polls.lacksStatPolls) yield [stat, "stat polls fail; see the error in the cache's details"];
     else if (polls.rawValues?.get(stat) === null)
-      yield [
-        stat,
-        `its caches do not report a number named "${stat}"; correct or remove the parameter in Traffic Ops`,
-      ];
+      yield [stat, `its caches do not report a number named "${stat}"; correct or remove the parameter`];
   }
 }

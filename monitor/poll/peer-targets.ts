@@ -52,7 +52,7 @@ export function monitorUrl(host: string, port: number): string | null {
 }
 
 const notListed = (own: MonitorName): string =>
-  `this monitor, "${own}", is not among the trafficMonitors of the monitoring config: it polls all caches, but has no peers; add it in Traffic Ops and take a snapshot, or set short_hostname_override to its name in Traffic Ops`;
+  `this monitor, "${own}", is not among the trafficMonitors of the monitoring config: it polls all caches, but has no peers; add it in Traffic Ops and take a snapshot, or in the CDN file, or set short_hostname_override to its name there`;
 
 const noStatus = (own: MonitorName): string =>
   `this monitor, "${own}", has no status in the monitoring config: it polls all caches, but has no peers; set its status in Traffic Ops`;

@@ -8,6 +8,7 @@ import { OBSERVATIONS_ROUTE } from '../distributed/verdicts/report-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { apiDescriptionRoute } from './api-description.ts';
+import { cacheHealthRoute } from './cache-health.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { shownValues } from './cache-values.ts';
 import { configDoc, monitorConfigParts } from './config-documents.ts';
@@ -36,6 +37,7 @@ import { marksOf } from './protection-marks.ts';
 import type { Served } from './served.ts';
 import { servedCache } from './statistics/cache-document.ts';
 import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from './statistics/routes.ts';
+import { targetsRoute } from './targets.ts';
 import { availableCount, cacheCount, downCount, sharedValues } from './totals.ts';
 import { webUiRoutes } from './web-ui/routes.ts';
 
@@ -127,6 +129,7 @@ export function createRoutes(served: Served): readonly Route[] {
       },
     },
     { path: '/publish/CrConfig', isUrgent: true, answer: () => crConfig(served, documents) },
+    cacheHealthRoute(served),
     ...statisticsRoutes(statisticsOf(served)),
     { path: '/publish/PeerStates', answer: peerStatesOf(() => peering.states.sorted) },
     {
@@ -169,6 +172,7 @@ export function createRoutes(served: Served): readonly Route[] {
       isUngated: true,
       answer: ({ query }) => queueReport(() => observationsReply(query, served.groups)),
     },
+    targetsRoute(served),
     ...valuesRoutes(served, 'main'),
     ...webUiRoutes(served, values),
     apiDescriptionRoute(boot),
@@ -236,7 +240,7 @@ function crConfig(served: Served, documents: ReturnType<typeof snapshotBodies>):
 
 function requireSnapshot({ snapshot }: Served): Snapshot {
   const current = snapshot();
-  if (current === null) throw new Error('no snapshot from Traffic Ops has been accepted yet');
+  if (current === null) throw new Error('no snapshot has been accepted yet');
   return current;
 }
 

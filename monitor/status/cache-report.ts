@@ -120,7 +120,7 @@ async function findCache(
   const advice = suggest(
     given,
     names,
-    '--all lists the caches, and a new one needs a snapshot in Traffic Ops',
+    '--all lists the caches, and a new one needs a snapshot in Traffic Ops, or a line in the CDN file',
   );
   throw new StatusError(EXIT.usage, `CDN ${cdn} has no cache "${given}"; ${advice}`);
 }

@@ -38,7 +38,7 @@ export async function readMonitor(
   const warnings = [
     ...(trafficOpsError
       ? [
-          `Traffic Ops: ${trafficOpsError}${snapshot === null ? '' : '; the last good snapshot stays in force'}`,
+          `${overview.cdnFile ? '' : 'Traffic Ops: '}${trafficOpsError}${snapshot === null ? '' : '; the last good snapshot stays in force'}`,
         ]
       : []),
     ...(silent.length > 0 ? [`these monitor groups do not answer: ${silent.join(', ')}`] : []),

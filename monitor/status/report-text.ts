@@ -141,7 +141,7 @@ function outReason({ status, reason }: CacheStatus): string {
     : / - unavailable/.test(reason)
       ? '; its last poll failed'
       : '';
-  return `out of service: ${status} in Traffic Ops${polls}`;
+  return `out of service: set to ${status}${polls}`;
 }
 
 /** Drops what a row shows anyway, and the interfaces that every failed poll lacks. */

@@ -48,7 +48,7 @@ new     london      unknown                  -                     -      no ver
 half    london      available (ipv6-down)    2026-05-07T04:04:36Z  30s    available; down over IPv6: no route
 kept    london      available (kept)         2026-05-07T04:03:01Z  2m5s   kept available
 old     london      available (unconfirmed)  2026-05-07T04:03:01Z  2m5s   available
-admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of service: ADMIN_DOWN in Traffic Ops; its last poll succeeded
+admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of service: set to ADMIN_DOWN; its last poll succeeded
 `;
     assert.deepEqual(await status(), { exitCode: 1, stdout, stderr: '' });
   });

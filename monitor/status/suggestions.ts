@@ -1,4 +1,4 @@
-import { differenceOf } from '../config/unknown-key.ts';
+import { differenceOf } from '../../common/spelling.ts';
 
 const MAX_SUGGESTIONS = 5;
 

@@ -52,11 +52,8 @@ describe('a status text is reworded with the cause first', () => {
   for (const [wire, shown] of rows) it(shown, () => assert.equal(causeFirst(`REPORTED - ${wire}`), shown));
 
   it('a cache that is out of service is never called available', () => {
-    assert.equal(causeFirst('ADMIN_DOWN - available'), 'ADMIN_DOWN in Traffic Ops; it answers polls');
-    assert.equal(
-      causeFirst('ADMIN_DOWN - unavailable'),
-      'ADMIN_DOWN in Traffic Ops; it does not answer polls',
-    );
+    assert.equal(causeFirst('ADMIN_DOWN - available'), 'set to ADMIN_DOWN; it answers polls');
+    assert.equal(causeFirst('ADMIN_DOWN - unavailable'), 'set to ADMIN_DOWN; it does not answer polls');
   });
 
   it('other texts stay as they are', () => {

@@ -90,7 +90,7 @@ describe('this site', () => {
   it('is described with its certificate and what it has taken over', () =>
     assert.equal(
       describeSite({ ...london, takenOver: ['seoul'] }),
-      'Its site is london · listed in Traffic Ops · certificate expires 2026-05-15 00:00:00 UTC · has taken over seoul',
+      'Its site is london · listed in the snapshot · certificate expires 2026-05-15 00:00:00 UTC · has taken over seoul',
     ));
 
   const rejected: OtherSite = { ...tokyo, state: 'certificate', split: null };

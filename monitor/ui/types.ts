@@ -75,6 +75,8 @@ export interface Overview {
   version: string;
   cdn: string;
   trafficOps: string;
+  /** Absent in earlier releases. */
+  cdnFile?: string | null;
   isTrafficOpsReachable: boolean;
   trafficOpsError: string | null;
   usingDummyTO: boolean;

@@ -6,8 +6,8 @@ import type { KeyTable } from '../../monitor/config/read-keys.ts';
 import type { Fields, Schema } from './openapi/shapes.ts';
 
 /** Patterns in a schema have no flags. */
-const inAnyCase = (word: string): string =>
-  word.replace(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`);
+export const inAnyCase = (word: string): string =>
+  word.replace(/[a-z]/gi, (letter) => `[${letter.toLowerCase()}${letter.toUpperCase()}]`);
 
 const HTTP = inAnyCase('http');
 const IPV6 = String.raw`\[[\da-fA-F.]*:[\da-fA-F:.]*(%[^\]]+)?\]`;

@@ -1,7 +1,8 @@
 import { KubeApi } from '../../../common/kube/api.ts';
+import { watchConfigMap } from '../../../common/kube/config-map-watch.ts';
 import { InClusterCredentials, ownNamespace } from '../../../common/kube/credentials.ts';
-import { CONFIG_MAPS, type ConfigMap } from '../../../common/kube/objects.ts';
-import { Reflector, type ReflectorTiming } from '../../../common/kube/reflector.ts';
+import type { ConfigMap } from '../../../common/kube/objects.ts';
+import type { Reflector, ReflectorTiming } from '../../../common/kube/reflector.ts';
 import type { Change } from '../../../common/kube/store.ts';
 import { KubeTransport } from '../../../common/kube/transport.ts';
 import type { Log } from '../../../common/log.ts';
@@ -85,12 +86,6 @@ export interface AssignmentFeedOptions {
   readonly clock?: Clock;
 }
 
-/**
- * The ConfigMap rarely changes, so its watch is mostly silent. Short watches detect a dead connection within
- * a minute, and a short backoff picks up changes soon after an outage.
- */
-const TIMING: Partial<ReflectorTiming> = { watchSeconds: 25, idleMs: 60_000, backoffMaxMs: 5000 };
-
 /** Key of the document within the ConfigMap. */
 export const KEY = 'assignment.json';
 
@@ -104,19 +99,9 @@ export class AssignmentFeed {
   #text: string | null = null;
 
   constructor(options: AssignmentFeedOptions) {
-    const { api, namespace, name, log, timing, clock } = options;
     this.#options = options;
-    this.#where = `ConfigMap ${namespace}/${name}`;
-    this.#reflector = new Reflector<ConfigMap>({
-      api,
-      resource: CONFIG_MAPS,
-      // Selects by name, because the monitor may read only this one ConfigMap.
-      selection: { namespace, fieldSelector: `metadata.name=${name}` },
-      onChange: (change) => this.#onChange(change),
-      log,
-      timing: { ...TIMING, ...timing },
-      ...(clock === undefined ? {} : { clock }),
-    });
+    this.#where = `ConfigMap ${options.namespace}/${options.name}`;
+    this.#reflector = watchConfigMap({ ...options, onChange: (change) => this.#onChange(change) });
   }
 
   start(): void {

@@ -136,4 +136,4 @@ function cachegroupsOf(
 }
 
 const noGroup = (parameter: string): string =>
-  `parameter "${parameter}" is ignored: its name has to be ${CACHEGROUPS_PREFIX}GROUP, and GROUP must be a cachegroup that has monitors with the same status as this monitor; the cachegroups that it lists are assigned as if it did not exist; correct its name in Traffic Ops, or the status of the monitors, and take a snapshot`;
+  `parameter "${parameter}" is ignored: its name has to be ${CACHEGROUPS_PREFIX}GROUP, and GROUP must be a cachegroup that has monitors with the same status as this monitor; the cachegroups that it lists are assigned as if it did not exist; correct its name or the status of the monitors, in Traffic Ops and take a snapshot, or in the CDN file`;

@@ -92,7 +92,7 @@ it('puts the cause of an outage or a refusal first, and gives the duration at it
     'down Traffic Ops: status 503 (GET https://to/api/5.0/x)',
     'up Traffic Ops: down for 2 h 5 min',
     'refused (date unknown): bad threshold (GET cdns/a)',
-    'withdrawn (date unknown): Traffic Ops no longer serves it; refused for 9 s',
+    'withdrawn (date unknown): another snapshot has replaced it; refused for 9 s',
   ]);
 });
 
@@ -106,7 +106,7 @@ it('explains statuses from a monitor that does not report what its snapshot chan
   apply(old, adopted);
   apply(old, adopted);
   assert.deepEqual(lines(), [
-    `applied 02 UTC: ${ADMIN_DOWN}; only its statuses, from group amer, until Traffic Ops sends it to this monitor`,
+    `applied 02 UTC: ${ADMIN_DOWN}; only its statuses, from group amer, until this monitor has it too`,
   ]);
 });
 

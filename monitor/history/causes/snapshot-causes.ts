@@ -73,7 +73,7 @@ export class SnapshotCauses {
       if (kind === 'rejected')
         this.#log(snapshot.kind, snapshot.dateMs, timeMs, textOf(rejectionText(snapshot)));
       if (kind === 'withdrawn') {
-        const reason = `Traffic Ops no longer serves it; ${waitText(snapshot, timeMs)}`;
+        const reason = `another snapshot has replaced it; ${waitText(snapshot, timeMs)}`;
         this.#log(kind, snapshot.dateMs, timeMs, { reason });
       }
     }
@@ -95,7 +95,7 @@ export class SnapshotCauses {
         ...(source === 'backup' ? [`replaces the backup of ${dateText(dateOf(last.snapshot))}`] : []),
       ]);
     } else if (newer !== null) {
-      const note = `only its statuses, from group ${newer.group}, until Traffic Ops sends it to this monitor`;
+      const note = `only its statuses, from group ${newer.group}, until this monitor has it too`;
       // The entry that came with these statuses already covers them.
       if (!this.entryOf(newer.dateMs)?.changes.length)
         this.#logStatuses(describeChanges(last.inForce, inForce), newer.dateMs, note, timeMs);
@@ -195,7 +195,7 @@ const causeFirst = (error: string): string =>
 
 function rejectionText({ kind, reason, untilMs }: RejectedSnapshot): string {
   if (kind === 'refused') return causeFirst(reason);
-  return `${reason}; it waits until ${untilMs === null ? 'Traffic Ops is corrected' : dateText(untilMs)}`;
+  return `${reason}; it waits until ${untilMs === null ? 'it is corrected' : dateText(untilMs)}`;
 }
 
 const waitText = ({ kind, sinceMs }: RejectedSnapshot, nowMs: number): string =>

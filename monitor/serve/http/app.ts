@@ -11,6 +11,7 @@ import type { RequestCounters } from './request-counters.ts';
 import type { StaticPages } from './static-pages.ts';
 import {
   cleanPath,
+  decodedPath,
   ignoredParameters,
   parseQuery,
   parseTarget,
@@ -276,21 +277,13 @@ function logAccess(
       remoteAddress,
       remotePort,
       method: request.method ?? 'GET',
-      path: decoded(pathOf(url)),
+      path: decodedPath(pathOf(url)),
       query: queryOf(url),
       status: response.statusCode,
       bytes: sentBytes(response),
       userAgent: request.headers['user-agent'] ?? '',
     });
   });
-}
-
-function decoded(path: string): string {
-  try {
-    return decodeURIComponent(path);
-  } catch {
-    return path;
-  }
 }
 
 function sendPage(request: Request, response: Response, options: AppOptions): void {

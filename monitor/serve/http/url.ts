@@ -13,6 +13,15 @@ export function pathOf(url: string): string {
   return mark < 0 ? url : url.slice(0, mark);
 }
 
+/** Decodes percent escapes, or returns the path unchanged if one is invalid. */
+export function decodedPath(path: string): string {
+  try {
+    return decodeURIComponent(path);
+  } catch {
+    return path;
+  }
+}
+
 /** Returns the query without its question mark; empty if there is none. */
 export function queryOf(url: string): string {
   const mark = url.indexOf('?');

@@ -279,6 +279,8 @@ export const otherRoutes: Readonly<Record<string, string>> = {
   '/api/observations': 'not in Go',
   '/api/cache-values': 'not in Go',
   '/api/cache-polls': 'not in Go',
+  '/api/cache-health': 'not in Go',
+  '/api/targets': 'not in Go',
   '/api/overview': 'not in Go',
   '/api/caches': 'not in Go',
   '/api/cache': 'not in Go',

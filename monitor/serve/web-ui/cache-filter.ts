@@ -1,4 +1,4 @@
-/** Reads the filters of `/api/caches`. The OpenAPI description has their rules. */
+/** Reads the filters of `/api/caches` and `/api/targets`. The OpenAPI description has their rules. */
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Query, quoted } from '../http/url.ts';
 
@@ -8,6 +8,11 @@ const STATES = ['available', 'down', 'unknown'] as const;
 
 /** The state that routers get. `unknown`: no monitor has polled the cache yet, or it is OFFLINE. */
 export type TableState = (typeof STATES)[number];
+
+export function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
+  if (isAvailable) return 'available';
+  return verdict === null ? 'unknown' : 'down';
+}
 
 /** Returns true if any filter has a value. */
 export const hasFilter = (query: Query): boolean =>

@@ -26,7 +26,7 @@ import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
-import { cacheFilter, type TableState } from './cache-filter.ts';
+import { cacheFilter, tableState } from './cache-filter.ts';
 import { type Limit, limitKbpsOf } from './limits.ts';
 
 /** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */
@@ -199,11 +199,6 @@ const errorShares = ({ errorShare }: CacheState, { outlier }: Marks) => ({
   errorShare: outlier === null ? errorShare && roundedShare(errorShare) : roundedShare(outlier.share),
   typicalErrorShare: outlier && roundedShare(outlier.typicalShare),
 });
-
-function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
-  if (isAvailable) return 'available';
-  return verdict === null ? 'unknown' : 'down';
-}
 
 /**
  * Writes `/api/cache-index` for the search: FQDN, addresses and delivery services of each cache. It changes

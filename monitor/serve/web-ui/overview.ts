@@ -2,7 +2,7 @@ import { withoutCredentials } from '../../../common/secrets.ts';
 import { dateMsOf } from '../../../common/traffic-ops/cr-config.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import type { Settings } from '../../config/settings.ts';
+import { cdnFileName, type Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Identity, versionText } from '../identity.ts';
 import type { MarksOf } from '../protection-marks.ts';
@@ -60,6 +60,7 @@ export function overviewText(source: Overview, counts: CacheCounts): string {
     version: versionText(identity),
     cdn: snapshot?.cdn ?? trafficOps.cdn ?? settings.ops.cdnName,
     trafficOps: withoutCredentials(settings.ops.url),
+    cdnFile: cdnFileName(settings.ops),
     isTrafficOpsReachable: trafficOps.trafficOpsReachable,
     trafficOpsError: trafficOps.lastError,
     usingDummyTO: trafficOps.usingDummyTo,

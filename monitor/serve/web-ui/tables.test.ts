@@ -390,9 +390,9 @@ describe('the overview', () => {
     const { snapshot, closedBecause, caches } = document({
       snapshot: null,
       caches: [],
-      gateClosedReason: 'service still starting, no config from Traffic Ops yet',
+      gateClosedReason: 'service still starting, no snapshot yet',
     });
     assert.deepEqual([snapshot, caches.all], [null, 0]);
-    assert.match(closedBecause, /no config/);
+    assert.match(closedBecause, /no snapshot/);
   });
 });

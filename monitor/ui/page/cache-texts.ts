@@ -29,7 +29,7 @@ const WITHOUT_REASON: Record<Exclude<Condition, 'out'>, string> = {
 };
 
 function pollText({ condition, status, reason, downFamily, familyError, keptBy }: Cache) {
-  if (reason === '') return condition === 'out' ? `${status} in Traffic Ops` : WITHOUT_REASON[condition];
+  if (reason === '') return condition === 'out' ? `set to ${status}` : WITHOUT_REASON[condition];
   if (downFamily === null || keptBy !== null) return causeFirst(reason);
   // Polls alternate between the IP families, so `reason` has the failure only half of the time.
   const [down, up] = downFamily === 'ipv4' ? ['IPv4', 'IPv6'] : ['IPv6', 'IPv4'];

@@ -92,7 +92,7 @@ function withoutBackupOf(cachegroups: readonly string[]) {
 }
 
 function sourceLabel(source: string) {
-  if (source === 'snapshot') return 'the Traffic Ops snapshot';
+  if (source === 'snapshot') return 'the snapshot';
   return source === 'file' ? 'the assignment file' : 'the operator';
 }
 

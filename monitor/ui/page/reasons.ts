@@ -42,9 +42,9 @@ const REWORDINGS: readonly (readonly [RegExp, string])[] = [
 /** Words that stay true whether or not the cache answers, for statuses that decide by themselves. */
 function statusText(status: string, finding: string) {
   const answers = finding.startsWith('available') ? 'it answers polls' : 'it does not answer polls';
-  const name = status === 'INVALIDCACHESTATUS' ? 'invalid status' : status;
-  if (status === 'ONLINE') return 'ONLINE in Traffic Ops, so it counts as available without polls';
-  return `${name} in Traffic Ops; ${status === 'ADMIN_DOWN' ? answers : 'it is not polled'}`;
+  const name = status === 'INVALIDCACHESTATUS' ? 'an invalid status' : status;
+  if (status === 'ONLINE') return 'set to ONLINE, so it counts as available without polls';
+  return `set to ${name}; ${status === 'ADMIN_DOWN' ? answers : 'it is not polled'}`;
 }
 
 /** Accepts any text. What it does not recognize stays as it is. */

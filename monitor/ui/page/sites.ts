@@ -49,7 +49,7 @@ export function describeSite({ name, listed, certificate, takenOver }: Site) {
   const expiresMs = Date.parse(certificate.expires);
   return [
     `Its site is ${name}`,
-    listed ? 'listed in Traffic Ops' : 'not listed in Traffic Ops',
+    listed ? 'listed in the snapshot' : 'not listed in the snapshot',
     certificate.problem !== null && `certificate not valid: ${certificate.problem}`,
     certificate.problem === null && expiresMs > 0 && `certificate expires ${dateAndTime(expiresMs)}`,
     takenOver.length > 0 && `has taken over ${takenOver.join(', ')}`,
@@ -107,7 +107,7 @@ export function siteProblems(site: Site | undefined, nowMs: number): { title: st
       },
     !listed && {
       title: 'site not listed',
-      text: `Traffic Ops does not list this site: add the parameter distributed_polling.site.${name}, and take a snapshot.`,
+      text: `The snapshot does not list this site: add the parameter distributed_polling.site.${name} in Traffic Ops and take a snapshot, or in the CDN file.`,
     },
     different.length > 0 && {
       title: 'sites disagree',

@@ -13,7 +13,7 @@ export function snapshotTile(overview: Overview) {
   const confirmed = `confirmed ${ago(acceptedMs, nowMs)}`;
   const problems = [
     (overview.usingDummyTO || source === 'backup') && 'from backup files',
-    !overview.isTrafficOpsReachable && 'Traffic Ops failing',
+    !overview.isTrafficOpsReachable && !overview.cdnFile && 'Traffic Ops failing',
     overview.heldSnapshot != null && 'new one held back',
     (overview.refusedSnapshot != null || overview.trafficOpsError !== null) && 'new one refused',
   ];
@@ -46,5 +46,5 @@ export function snapshotNotice(overview: Overview) {
   const reason = isAnswered ? (refusedSnapshot?.reason ?? trafficOpsError) : null;
   return reason === null
     ? ''
-    : `This monitor refused the new data from Traffic Ops, and the last good snapshot stays in force: ${withPeriod(reason)}`;
+    : `This monitor refused ${overview.cdnFile ? 'the edited CDN file' : 'the new data from Traffic Ops'}, and the last good snapshot stays in force: ${withPeriod(reason)}`;
 }

@@ -29,7 +29,8 @@ export class Summary {
     setText(byId('monitor'), overview.monitor);
     setText(byId('cdn'), overview.cdn || '?');
     setText(byId('version'), overview.version.replace(/^traffic_monitor-/, ''));
-    setText(byId('traffic-ops'), overview.trafficOps);
+    setText(byId('source-kind'), overview.cdnFile ? 'CDN file' : 'Traffic Ops');
+    setText(byId('traffic-ops'), overview.cdnFile ?? overview.trafficOps);
     setText(byId('uptime'), duration(nowMs - overview.startedMs));
 
     setText(byId('caches-available'), count(known(caches.available)));

@@ -8,10 +8,16 @@ import { routerRoutes } from './router-routes.ts';
 import { namedSchemas } from './shapes.ts';
 import { statisticsRoutes } from './statistics-routes.ts';
 import { transferRoutes } from './transfer-routes.ts';
+import { verdictRoutes } from './verdict-routes.ts';
 import { pageRoutes, webUiRoutes } from './web-ui-routes.ts';
 
 const areas = [
   { name: 'Routers', description: 'The routes that Traffic Router polls.', routes: routerRoutes },
+  {
+    name: 'Other programs',
+    description: 'The verdicts for DNS servers, scripts and Prometheus.',
+    routes: verdictRoutes,
+  },
   {
     name: 'Go-compatible',
     description: 'The other routes of the Go Traffic Monitor, for Traffic Stats, Traffic Ops and scripts.',

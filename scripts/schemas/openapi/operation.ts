@@ -50,6 +50,7 @@ export interface Operation {
 
 export const NOT_READY =
   'The monitor is not ready: some caches have no verdict yet, or it is cut off from the caches.';
+export const NO_QUORUM = 'Fewer peers than `peer_optimistic_quorum_min` are available.';
 export const BUSY = 'The monitor is answering too many requests.';
 
 export const json = (schema: Schema): Content => ({ 'application/json': { schema } });

@@ -1,5 +1,5 @@
 /** The two routes that Traffic Router polls. */
-import { flag, json, NOT_READY, type RouteDescription } from './operation.ts';
+import { flag, json, NO_QUORUM, NOT_READY, type RouteDescription } from './operation.ts';
 import { anything, boolean, dateTime, list, map, named, object, string } from './shapes.ts';
 import { stay } from './shared-schemas.ts';
 
@@ -37,7 +37,7 @@ export const routerRoutes: readonly RouteDescription[] = [
     ],
     body: json(named('CrStates', crStates)),
     hasEtag: true,
-    unavailable: [NOT_READY, 'Fewer peers than `peer_optimistic_quorum_min` are available.'],
+    unavailable: [NOT_READY, NO_QUORUM],
   },
   {
     path: '/publish/CrConfig',

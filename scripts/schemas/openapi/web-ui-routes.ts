@@ -49,7 +49,8 @@ const overview = object({
   monitor: string(),
   version: string(),
   cdn: string(),
-  trafficOps: string('Its URL.'),
+  trafficOps: string('Its URL. Empty with a CDN file.'),
+  cdnFile: nullable(string('The CDN file or its ConfigMap, if that replaces Traffic Ops.')),
   isTrafficOpsReachable: boolean(),
   trafficOpsError: nullable(string()),
   usingDummyTO,
@@ -61,7 +62,7 @@ const overview = object({
   healthIntervalMs: number(),
   snapshot: nullable(
     object({
-      source: oneOf(['traffic-ops', 'backup']),
+      source: oneOf(['traffic-ops', 'file', 'backup']),
       dateMs: snapshotDate,
       acceptedMs: nullable(timeMs('The time at which it was last accepted')),
     }),

@@ -1,0 +1,86 @@
+/** `/api/cache-health/NAME`: one cache's verdict as a status code, for DNS servers and scripts. */
+import { isIPv4, isIPv6 } from 'node:net';
+import { cacheName } from '../../common/ids.ts';
+import { getOrCreate } from '../../common/maps.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
+import type { CacheState } from '../health/cache-state.ts';
+import { statusText } from '../health/status-text.ts';
+import type { Route } from './http/app.ts';
+import { type Reply, textError, unavailable } from './http/reply.ts';
+import { decodedPath, quoted } from './http/url.ts';
+import type { Served } from './served.ts';
+
+type Source = Pick<Served, 'states' | 'combined' | 'peering'>;
+type Index = ReadonlyMap<string, readonly CacheState[]>;
+
+const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
+
+export function cacheHealthRoute(source: Source): Route {
+  const { states, peering } = source;
+  const indexes = new WeakMap<readonly CacheState[], Index>();
+  const find = (typed: string): readonly CacheState[] => {
+    const named = states.get(cacheName(typed));
+    if (named !== undefined) return [named];
+    const index = indexes.get(states.configured) ?? indexOf(states.configured);
+    indexes.set(states.configured, index);
+    return index.get(keyOf(typed)) ?? [];
+  };
+  return {
+    path: '/api/cache-health',
+    isUrgent: true,
+    parameters: ['family'],
+    answer: ({ argument, query, ignored: [unknown] = [] }) => {
+      if (unknown !== undefined)
+        return textError(400, `unknown parameter ${quoted(unknown)}; the only one is family`);
+      const typed = decodedPath(argument).replace(/^\[(.*)\]$/, '$1');
+      if (typed === '') return textError(400, 'name the cache: /api/cache-health/NAME');
+      const wanted = query.get('family')?.join(',');
+      const family =
+        wanted === undefined ? familyOf(typed) : FAMILIES.find((one) => one === wanted.toLowerCase());
+      if (wanted !== undefined && family === undefined)
+        return textError(400, `family is ${quoted(wanted)}: must be ipv4 or ipv6`);
+      const problem = peering.quorumProblem();
+      if (problem !== null) return unavailable(problem);
+      // Caches may share an address. Clients can use it while one of them is available.
+      const caches = find(typed);
+      const cache = caches.find((one) => healthOf(source, one, family).status === 200) ?? caches[0];
+      return {
+        ...(cache
+          ? healthOf(source, cache, family)
+          : textError(404, `no cache has the name or address ${quoted(typed)}`)),
+        isPlain: true,
+        headers: { 'Cache-Control': 'no-store' },
+      };
+    },
+  };
+}
+
+/** Returns the verdict that routers get. */
+function healthOf({ combined }: Source, { monitored }: CacheState, family: Family | undefined): Reply {
+  const verdict = combined.get(monitored.name)?.verdict ?? null;
+  const isAvailable = verdict?.isAvailable === true;
+  const reason = verdict === null ? `${monitored.server.status} - no verdict` : statusText(verdict);
+  if (!isAvailable) return textError(503, `${monitored.name} is unavailable: ${reason}`);
+  if (family !== undefined && !verdict[`${family}Available`])
+    return textError(503, `${monitored.name} is unavailable over ${family}`);
+  return { status: 200, contentType: 'text/plain; charset=utf-8', body: `${monitored.name} is available\n` };
+}
+
+const familyOf = (typed: string): Family | undefined =>
+  isIPv4(typed) ? 'ipv4' : isIPv6(typed) ? 'ipv6' : undefined;
+
+/** An IPv6 address has many spellings, and a name may have any letter case. */
+const keyOf = (typed: string): string =>
+  (isIPv6(typed) && URL.parse(`http://[${typed}]`)?.hostname) || typed.toLowerCase();
+
+function indexOf(caches: readonly CacheState[]): Index {
+  const index = new Map<string, CacheState[]>();
+  for (const state of caches) {
+    const { name, server } = state.monitored;
+    const { ipv4, ipv6 } = findServiceAddresses(server);
+    for (const key of [name, ipv4, ipv6])
+      if (key !== null) getOrCreate(index, keyOf(key), () => []).push(state);
+  }
+  return index;
+}

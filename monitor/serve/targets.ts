@@ -1,0 +1,74 @@
+/** `/api/targets`: the caches in the format of Prometheus's HTTP service discovery. */
+import { planProbes } from '../../common/traffic-ops/cache-probes.ts';
+import type { CacheServer, Profile } from '../../common/traffic-ops/monitoring.ts';
+import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
+import type { CacheState } from '../health/cache-state.ts';
+import type { Route } from './http/app.ts';
+import { arrayParts, coalesced } from './http/pieces.ts';
+import { json, textError, unavailable } from './http/reply.ts';
+import { quoted } from './http/url.ts';
+import type { Served } from './served.ts';
+import { CACHE_FILTERS, cacheFilter, type TableState, tableState } from './web-ui/cache-filter.ts';
+
+const PARAMETERS = [...CACHE_FILTERS, 'port'];
+
+/** Prometheus keeps its last list if a request fails, so a monitor without verdicts must not send an empty one. */
+export const targetsRoute = ({ states, combined, peering, snapshot }: Served): Route => ({
+  path: '/api/targets',
+  parameters: PARAMETERS,
+  answer: ({ query, ignored: [unknown] = [] }) => {
+    if (unknown !== undefined)
+      return textError(
+        400,
+        `unknown parameter ${quoted(unknown)}; the parameters are ${PARAMETERS.join(', ')}`,
+      );
+    const port = query.get('port')?.join(',');
+    if (port !== undefined && !(/^[1-9]\d{0,4}$/.test(port) && Number(port) <= 65_535))
+      return textError(400, `port is ${quoted(port)}: must be a number from 1 to 65535`);
+    const stateOf = (cache: CacheState): TableState =>
+      tableState(cache, combined.get(cache.monitored.name)?.isAvailable ?? false);
+    const passes = cacheFilter(query, stateOf);
+    if (typeof passes === 'string') return textError(400, passes);
+    const problem = peering.quorumProblem();
+    if (problem !== null) return unavailable(problem);
+    const [current, caches] = [snapshot(), states.configured];
+    const groups = function* () {
+      for (const cache of caches) {
+        const { server } = cache.monitored;
+        const target = passes(cache)
+          ? targetOf(server, current?.monitoring.profiles.get(server.profile), port)
+          : null;
+        if (target === null) continue;
+        const labels = {
+          ...{ cdn: current?.cdn ?? '', cachegroup: server.cachegroup, cache: server.name },
+          // Prometheus drops these after relabeling, so a new state starts no new series.
+          ...{
+            __meta_tm_state: stateOf(cache),
+            __meta_tm_status: server.status,
+            __meta_tm_profile: server.profile,
+          },
+        };
+        yield { targets: [target], labels };
+      }
+    };
+    return json({ pieces: coalesced(arrayParts(groups(), (group) => group)) });
+  },
+});
+
+/** Returns `address:port`, or null for a cache without an address. The port defaults to the one that is polled. */
+function targetOf(
+  server: CacheServer,
+  profile: Profile | undefined,
+  port: string | undefined,
+): string | null {
+  const { ipv4, ipv6 } = findServiceAddresses(server);
+  if (ipv4 === null && ipv6 === null) return null;
+  return `${ipv4 ?? `[${ipv6}]`}:${port ?? polledPort(server, profile) ?? (server.port || 80)}`;
+}
+
+function polledPort(server: CacheServer, profile: Profile | undefined): string | null {
+  const probes = planProbes(server, profile, 'both');
+  const probe = typeof probes === 'string' ? undefined : probes[0];
+  const url = URL.parse((probe?.kind === 'http' ? probe.url : probe?.service?.url) ?? '');
+  return url && (url.port || (url.protocol === 'https:' ? '443' : '80'));
+}
