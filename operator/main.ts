@@ -17,6 +17,7 @@ chart: docs/install.md. It takes no arguments, only environment variables:
   NAMESPACE            namespace to work in (default: that of the pod, or of the kubeconfig)
   CDN                  manage only the groups of this CDN (default: all in the namespace)
   TRAFFIC_OPS_URL      URL of Traffic Ops, for groups that set none
+  CDN_CONFIG_MAP       ConfigMap with a CDN file, instead of TRAFFIC_OPS_URL
   TRAFFIC_OPS_SECRET   Secret with its username and password (default traffic-ops)
   KUBECONFIG           path of a kubeconfig file, if this does not run in a pod
   LISTEN               address for health checks and metrics (default :8081)
@@ -36,7 +37,9 @@ function startLine(
   { namespace, cdn, identity, trafficOps, listen }: OperatorSettings,
 ): string {
   const scope = `namespace ${namespace}${cdn === null ? '' : `, CDN ${cdn}`}`;
-  const source = trafficOps.url === '' ? 'Traffic Ops set by each group' : `Traffic Ops ${trafficOps.url}`;
+  const { url, cdnConfigMap } = trafficOps;
+  const ops = url === '' ? 'Traffic Ops set by each group' : `Traffic Ops ${url}`;
+  const source = cdnConfigMap === undefined ? ops : `CDN file in ConfigMap ${cdnConfigMap}`;
   return `starting operator ${version}, ${scope}, identity ${identity}, ${source}, metrics on port ${listen.port}`;
 }
 

@@ -63,6 +63,7 @@ export const VARIABLES = {
     'a JSON object with strings',
     Type.Object({}, { additionalProperties: Type.String() }),
   ),
+  CDN_CONFIG_MAP: optional,
   TRAFFIC_OPS_URL: Type.Decode(text(''), parseUrl),
   TRAFFIC_OPS_SECRET: text('traffic-ops'),
   TRAFFIC_OPS_CERTIFICATE_SECRET: optional,
@@ -123,9 +124,10 @@ export function readSettings(environment: Environment) {
     imagePullSecrets: read('MONITOR_IMAGE_PULL_SECRETS'),
     runAsUser: read('MONITOR_RUN_AS_USER'),
     commonLabels: read('COMMON_LABELS'),
-    /** For groups that name no Traffic Ops. If the URL is empty, each group has to name one. */
+    /** For groups that name no Traffic Ops. Without a URL or a CDN file, each group has to name one. */
     trafficOps: {
       url: read('TRAFFIC_OPS_URL'),
+      ...readCdnConfigMap(environment),
       ...readLogin(environment),
       insecure: read('TRAFFIC_OPS_INSECURE'),
       caConfigMap: read('TRAFFIC_OPS_CA_CONFIG_MAP'),
@@ -144,6 +146,14 @@ export function readSettings(environment: Environment) {
     /** Identifies these settings in the status of groups. */
     hash: read('SETTINGS_HASH'),
   } as const;
+}
+
+function readCdnConfigMap(environment: Environment): Pick<TrafficOpsAccess, 'cdnConfigMap'> {
+  const cdnConfigMap = readVariable(environment, 'CDN_CONFIG_MAP');
+  if (cdnConfigMap === null) return {};
+  if (readVariable(environment, 'TRAFFIC_OPS_URL') !== '')
+    throw new Error('both CDN_CONFIG_MAP and TRAFFIC_OPS_URL are set: set only one');
+  return { cdnConfigMap };
 }
 
 /** Returns the Secret for the login to Traffic Ops. A client certificate takes precedence over a password. */

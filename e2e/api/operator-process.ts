@@ -15,6 +15,8 @@ export interface OperatorProcessOptions {
   readonly routerService?: string;
   /** `SITE_NAME`. Its Secret is `site-tls`. */
   readonly site?: string;
+  /** `CDN_CONFIG_MAP`. It replaces Traffic Ops. */
+  readonly cdnConfigMap?: string;
   /** `FORMER_LEASE_NAME`. */
   readonly formerLeaseName?: string;
   /** Tests about the death of a leader choose a shorter time than `slowMachineSeconds`. */
@@ -46,7 +48,8 @@ export class OperatorProcess {
       NAMESPACE: options.namespace,
       POD_NAME: options.identity,
       MONITOR_IMAGE: 'traffic-monitor:test',
-      TRAFFIC_OPS_URL: options.trafficOpsUrl,
+      TRAFFIC_OPS_URL: options.cdnConfigMap === undefined ? options.trafficOpsUrl : '',
+      CDN_CONFIG_MAP: options.cdnConfigMap ?? '',
       LISTEN: `127.0.0.1:${port}`,
       CDN: options.cdn ?? '',
       ROUTER_SERVICE: options.routerService ?? '{}',

@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { load } from 'js-yaml';
+import { EXAMPLE } from '../../common/cdn-file/testing/examples.ts';
 import { programSets } from '../tools/programs.ts';
 import { findTools, whyMissing } from '../tools/tools.ts';
 import { chartFolder, Helm, type Values } from './helm.ts';
@@ -98,6 +101,21 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
       { ...minimal, networkPolicy: { monitorSources: [{ ipBlock: { cidr: '192.0.2.1' } }] } },
       /cidr/,
     ],
+    [
+      'both Traffic Ops and a CDN file',
+      { ...minimal, cdnFile: { existingConfigMap: 'a' } },
+      /cdnFile and trafficOps\.url exclude/,
+    ],
+    [
+      'two CDN files',
+      { cdn: 'my-cdn', cdnFile: { content: 'a', existingConfigMap: 'a' } },
+      /existingConfigMap exclude/,
+    ],
+    [
+      'a huge CDN file',
+      { cdn: 'my-cdn', cdnFile: { content: 'a'.repeat(1_000_001) } },
+      /a ConfigMap holds 1 MB/,
+    ],
     ['a digest that is none', { ...minimal, image: { digest: 'abc' } }, /digest/],
     ['both a tag and a digest', { ...minimal, image: { tag: '1', digest: aDigest } }, /image\.tag/],
     [
@@ -190,6 +208,28 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
       await assert.rejects(render({ ...minimal, ...values }), message);
     });
   }
+
+  test('take a CDN file instead of Traffic Ops, whose edits change only its ConfigMap', async () => {
+    const objectsWith = async (content: unknown) =>
+      objectsIn(await render({ cdn: 'my-cdn', cdnFile: { content }, groups: { a: { location } } }));
+    const typed = `\uFEFF# Z\u00FCrich {{ "x" }}\r\n${EXAMPLE}`;
+    const [before, after] = [await objectsWith(typed), await objectsWith(load(EXAMPLE))];
+    const [changed, ...others] = before.flatMap((object, index) =>
+      isDeepStrictEqual(object, after[index]) ? [] : index,
+    );
+    assert.deepEqual(others, []);
+    const textIn = (objects: typeof before) =>
+      (objects[changed ?? -1]?.['data'] as Record<string, string> | undefined)?.['cdn.yaml'] ?? '';
+    assert.equal(textIn(before), typed);
+    assert.deepEqual(load(textIn(after)), load(EXAMPLE));
+    const own = await render({
+      cdn: 'my-cdn',
+      cdnFile: { existingConfigMap: 'mine' },
+      groups: { a: { location } },
+    });
+    assert.match(own, /name: CDN_CONFIG_MAP\s+value: "mine"/);
+    assert.doesNotMatch(own, /cdn\.yaml/);
+  });
 
   for (const [what, values, message] of refused) {
     test(`are refused for ${what}`, async () => {

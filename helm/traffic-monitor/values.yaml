@@ -1,8 +1,8 @@
-# -- CDN name in Traffic Ops. Required, immutable.
+# -- CDN name in Traffic Ops or the CDN file. Required, immutable.
 cdn: ""
 
 trafficOps:
-  # -- Required unless every group sets its own.
+  # -- Required unless there is a `cdnFile`, or every group sets its own.
   url: ""
   # -- Secret with `username` and `password`. Preferred, because Helm stores values in the cluster.
   existingSecret: ""
@@ -26,6 +26,12 @@ trafficOps:
   shrinkHoldSeconds: 300
   # -- Response size limit. Raise memory limits with it.
   maxMebibytes: 128
+
+cdnFile:
+  # -- A CDN file (docs/cdn-file.md) instead of Traffic Ops, as a map or with `--set-file`. Edits restart no pod.
+  content: null
+  # -- ConfigMap with the key `cdn.yaml`, instead of `content`.
+  existingConfigMap: ""
 
 # -- Default spec for all groups (docs/trafficmonitorgroup-fields.md). A group unsets a default with `null`.
 groupDefaults: {}

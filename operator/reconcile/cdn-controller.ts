@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type CachegroupPlace, isUnplaced, unplacedWarning } from '../../common/assignment/closest.ts';
 import type { AssignmentDocument, GroupMember } from '../../common/assignment/document.ts';
+import { FileInConfigMap } from '../../common/cdn-file/file-in-config-map.ts';
 import { type CdnName, cdnName, type GroupName } from '../../common/ids.ts';
 import { CONFIG_MAPS } from '../../common/kube/objects.ts';
 import type { Log } from '../../common/log.ts';
@@ -20,7 +21,7 @@ import { monitorsTrial, type Tester } from './monitors-trial.ts';
 import { cdnKey, listGroups, listReports, type OperatorContext } from './operator-context.ts';
 import { byAge, chooseTrafficOps, type ResolvedGroup, specVersion } from './resolve-group.ts';
 import { monitorsNow, runningPods } from './running-pods.ts';
-import { SnapshotKeeper } from './snapshot-keeper.ts';
+import { type KeeperOptions, SnapshotKeeper } from './snapshot-keeper.ts';
 import { StoredDocuments } from './stored-documents.ts';
 import { allowedAccess, checkSecretAllows, trafficOpsConnection } from './traffic-ops-access.ts';
 
@@ -211,7 +212,7 @@ export class CdnController {
     if (risk !== null) this.#logOf(cdn).warning(risk);
     const keeper = new SnapshotKeeper({
       cdn,
-      url: access.url,
+      ...this.#sourceOf(cdn, access),
       connect: (signal) => this.#connect(cdn, access.url, signal),
       userAgent,
       shrinkHoldMs: settings.snapshotShrinkHoldMs,
@@ -237,6 +238,16 @@ export class CdnController {
     this.#views.set(cdn, view);
     keeper.start();
     return view;
+  }
+
+  #sourceOf(
+    cdn: CdnName,
+    { url, cdnConfigMap: name }: TrafficOpsAccess,
+  ): Pick<KeeperOptions, 'url' | 'cdnFile'> {
+    if (name === undefined) return { url };
+    const { api, settings } = this.#context;
+    const where = { api, namespace: settings.namespace, name, log: this.#logOf(cdn) };
+    return { url: `ConfigMap ${settings.namespace}/${name}`, cdnFile: () => new FileInConfigMap(where) };
   }
 
   #testers(cdn: CdnName, url: string): Tester[] {

@@ -49,6 +49,8 @@ export interface ConditionFacts extends RolloutFacts {
 }
 
 export interface TrafficOpsFacts {
+  /** True if a CDN file replaces Traffic Ops. `url` then names its ConfigMap, and so does `problem`. */
+  readonly isFile?: boolean;
   readonly url: string;
   /** Null until this operator's first attempt has ended. */
   readonly reachable: boolean | null;
@@ -150,8 +152,9 @@ function degraded(facts: ConditionFacts): Finding {
   }
   if (applyError !== null) return finding('True', 'ApplyFailed', applyError);
   const silent = members.filter(({ live, blocker }) => !live || blocker !== null);
-  const { acceptedAt, reachable, url, problem } = facts.trafficOps;
+  const { acceptedAt, reachable, url, problem, isFile } = facts.trafficOps;
   if (silent.length === members.length && acceptedAt === null && reachable !== null && problem !== null) {
+    if (isFile) return finding('True', 'NoSnapshot', `no monitor can start: ${problem}`);
     const cause = `no monitor can start: the operator has no snapshot of the CDN from ${url}: ${problem}`;
     return finding('True', 'NoSnapshot', `${cause}; check spec.cdn, the URL and Secret ${facts.secret}`);
   }
@@ -188,7 +191,7 @@ function degraded(facts: ConditionFacts): Finding {
 
 function trafficOpsReachable(facts: ConditionFacts): Finding {
   const { trafficOps, lastTrafficOpsCondition, secret } = facts;
-  const { url, reachable, problem, acceptedAt, isHeldBack } = trafficOps;
+  const { url, reachable, problem, acceptedAt, isHeldBack, isFile } = trafficOps;
   const kept = acceptedAt === null ? 'there is no snapshot yet' : `using the snapshot of ${acceptedAt}`;
   // A new leader repeats what the last one reported until it knows more.
   if (reachable === null)
@@ -204,8 +207,9 @@ function trafficOpsReachable(facts: ConditionFacts): Finding {
       `${url} answers, but not everyone can use it: ${failing}; ${kept}; check Secret ${secret} and the network`,
     );
   }
-  if (problem === null) return finding('True', 'Answers', `${url} answers; ${kept}`);
-  const message = `${url} answers, but ${problem}; ${kept}`;
+  if (problem === null)
+    return finding('True', 'Answers', `${url} ${isFile ? 'is valid' : 'answers'}; ${kept}`);
+  const message = `${isFile ? '' : `${url} answers, but `}${problem}; ${kept}`;
   return isHeldBack
     ? finding('False', 'SnapshotHeldBack', message)
     : finding('False', 'SnapshotRefused', message);

@@ -145,7 +145,7 @@ export function byAge(groups: readonly ResolvedGroup[]): readonly ResolvedGroup[
 }
 
 function accessOf({ trafficOps }: TrafficMonitorGroupSpec, settings: OperatorSettings): TrafficOpsAccess {
-  const defaults = settings.trafficOps;
+  const { cdnConfigMap, ...defaults } = settings.trafficOps;
   const ca = trafficOps?.caConfigMapRef ?? null;
   const isInherited = trafficOps?.url === undefined && ca === null;
   const certificateRef = trafficOps?.clientCertificateSecretRef;
@@ -153,6 +153,7 @@ function accessOf({ trafficOps }: TrafficMonitorGroupSpec, settings: OperatorSet
   const usesCertificate = ownRef === undefined ? defaults.usesCertificate : certificateRef !== undefined;
   return {
     url: (trafficOps?.url ?? defaults.url).replace(/\/$/, ''),
+    ...(trafficOps?.url === undefined && cdnConfigMap !== undefined ? { cdnConfigMap } : {}),
     secretName: ownRef?.name ?? defaults.secretName,
     ...(usesCertificate ? { usesCertificate } : {}),
     // Settings for another URL must not weaken or replace the certificate check for this one.

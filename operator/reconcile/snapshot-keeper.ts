@@ -22,7 +22,9 @@ const gzipAsync = promisify(gzip);
 
 export interface KeeperOptions {
   readonly cdn: CdnName;
+  /** The URL of Traffic Ops, or the name of the CDN file. */
   readonly url: string;
+  readonly cdnFile?: TrafficOpsFeedOptions['cdnFile'];
   /** Reads the credentials each time. */
   readonly connect: (signal: AbortSignal) => Promise<Connection>;
   readonly userAgent: string;
@@ -126,18 +128,18 @@ export class SnapshotKeeper {
   }
 
   #readFacts(): TrafficOpsFacts {
-    const { url } = this.#options;
+    const { url, cdnFile } = this.#options;
     const date = this.#snapshot?.crConfig.stats.date;
     // Reports the snapshot's own date, which users compare. The time of acceptance changes with every poll.
     const snapshotDate = date === undefined ? 'unknown date' : new Date(date * 1000).toISOString();
     const acceptedAt = this.#snapshot === null ? null : snapshotDate;
     const lastingProblem = this.status?.lastingProblem ?? this.#renewalProblem.text;
-    const common = { url, acceptedAt, lastingProblem };
+    const common = { url, acceptedAt, lastingProblem, ...(cdnFile && { isFile: true }) };
     if (this.#connectProblem !== null)
       return { ...common, reachable: false, problem: this.#connectProblem, isHeldBack: false };
     const { trafficOpsReachable = false, lastError = null, heldBackCaches = 0 } = this.status ?? {};
     // The first attempt delivers its snapshot before it ends. Until then, nothing is known.
-    const firstAttempt = this.#snapshot?.source === 'traffic-ops' ? true : null;
+    const firstAttempt = this.#snapshot === null || this.#snapshot.source === 'backup' ? null : true;
     return {
       ...common,
       reachable: trafficOpsReachable || (lastError === null ? firstAttempt : false),
@@ -196,6 +198,7 @@ export class SnapshotKeeper {
     const { cdn, userAgent, log } = this.#options;
     return {
       connection,
+      cdnFile: this.#options.cdnFile,
       configuredCdn: cdn,
       monitorName: '',
       userAgent,

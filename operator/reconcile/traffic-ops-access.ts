@@ -131,12 +131,14 @@ function parsed<Value>(text: string | undefined): Value | null {
  */
 export async function trafficOpsConnection(
   context: Pick<OperatorContext, 'api' | 'settings'>,
-  { url, secretName, usesCertificate, insecure, ca }: TrafficOpsAccess,
+  { url, secretName, usesCertificate, insecure, ca, cdnConfigMap }: TrafficOpsAccess,
   signal: AbortSignal,
 ): Promise<Connection> {
+  // A CDN file needs no login.
+  if (cdnConfigMap !== undefined) return { url, username: '', password: '', insecure: false };
   if (url === '') {
     throw new TerminalError(
-      'no URL of Traffic Ops is set: use spec.trafficOps.url with a secretRef, or TRAFFIC_OPS_URL of the operator',
+      'no URL of Traffic Ops is set: use spec.trafficOps.url with a secretRef, or TRAFFIC_OPS_URL or CDN_CONFIG_MAP of the operator',
     );
   }
   if (usesCertificate && !/^https:/i.test(url)) {

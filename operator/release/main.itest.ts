@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -18,4 +18,17 @@ test('the Job handles SIGTERM itself, because the first process of a container w
   const exit = once(job, 'exit');
   server.once('request', () => job.kill('SIGTERM'));
   assert.deepEqual(await exit, [143, null]);
+});
+
+test('the Job fails a release with a bad CDN file, before it changes any group', () => {
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    [path.join(import.meta.dirname, 'main.ts'), 'apply'],
+    {
+      env: { CDN: 'my-cdn', CDN_FILE: '/dev/null' },
+      encoding: 'utf8',
+    },
+  );
+  assert.equal(status, 2);
+  assert.match(stderr, /^cdnFile\.content is refused:\nline 1: the file is empty\n/);
 });

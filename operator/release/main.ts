@@ -4,6 +4,7 @@
  * Exit status 1: it failed. 2: it failed, and a retry would fail too.
  */
 import { readFileSync } from 'node:fs';
+import { translateCdnFile } from '../../common/cdn-file/translate.ts';
 import { KubeApi } from '../../common/kube/api.ts';
 import { KubeTransport } from '../../common/kube/transport.ts';
 import { messageOf } from '../../common/log.ts';
@@ -26,7 +27,7 @@ const RELEASE: Program = {
 
 Runs in the Helm hooks of the chart, which set its environment variables.
 
-  apply           create, change and retire the groups of the release
+  apply           check the release's CDN file, if any, and create, change and retire its groups
   wait            wait until the groups of its CDN are ready
   uninstall       delete the release's groups, unless the release is still installed
   remove          delete them without that check; for earlier charts
@@ -55,6 +56,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (handleHelpAndVersion(RELEASE, args)) return;
   switch (args.join(' ')) {
     case 'apply':
+      checkCdnFile();
       return withRelease((release) =>
         new ReleaseGroups(release).apply(decodeGroups(readFileSync(required('GROUPS_FILE'), 'utf8'))),
       );
@@ -71,6 +73,17 @@ async function main(args: readonly string[]): Promise<void> {
     default:
       throw new Error(usageOf(startedAs(RELEASE)));
   }
+}
+
+/** Monitors refuse a bad CDN file by themselves, but Helm would report a success. */
+function checkCdnFile(): void {
+  const file = process.env['CDN_FILE'];
+  if (file === undefined) return;
+  const options = { date: 0, configuredCdn: required('CDN'), monitorName: '' };
+  const translation = translateCdnFile(readFileSync(file, 'utf8'), options);
+  if (!('problems' in translation)) return;
+  const effect = 'Running monitors keep the last good version, and this Job has changed no group.';
+  throw new RefusedError(['cdnFile.content is refused:', ...translation.problems, effect].join('\n'));
 }
 
 async function check(): Promise<void> {

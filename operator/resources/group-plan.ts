@@ -42,6 +42,8 @@ export interface SiteParameters {
 
 export interface TrafficOpsAccess {
   readonly url: string;
+  /** Set if a CDN file in this ConfigMap replaces Traffic Ops. The URL is then empty, and the Secret is unused. */
+  readonly cdnConfigMap?: string;
   /** A Secret in the same namespace with the keys `username` and `password`, or `tls.crt` and `tls.key`. */
   readonly secretName: string;
   /** Set if the Secret holds a client certificate. Absent otherwise, as in the annotations of earlier releases. */

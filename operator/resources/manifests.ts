@@ -126,15 +126,16 @@ export function serviceAccount(plan: GroupPlan): Wire<V1ServiceAccount> {
 }
 
 /**
- * All rights of a group's monitors: read the group's ConfigMap and renew the group's Leases. The operator
- * creates the Leases, because RBAC cannot limit the right to create to certain names.
+ * All rights of a group's monitors: read the group's ConfigMap and the CDN file, and renew the group's Leases.
+ * The operator creates the Leases, because RBAC cannot limit the right to create to certain names.
  */
 function monitorRules(plan: GroupPlan): Wire<V1PolicyRule>[] {
+  const { cdnConfigMap } = plan.trafficOps;
   return [
     {
       apiGroups: [''],
       resources: ['configmaps'],
-      resourceNames: [groupObjectName(plan.name)],
+      resourceNames: [groupObjectName(plan.name), ...(cdnConfigMap === undefined ? [] : [cdnConfigMap])],
       verbs: ['get', 'list', 'watch'],
     },
     {

@@ -77,11 +77,11 @@ const CLIENT_CERTIFICATE_KEYS = {
 
 /** `traffic_ops.cfg`, without credentials: the Secret is mounted as separate files. */
 export function opsCfg(plan: GroupPlan): string {
+  const { url, insecure, usesCertificate, cdnConfigMap } = plan.trafficOps;
   return stableJson({
-    url: plan.trafficOps.url,
-    insecure: plan.trafficOps.insecure,
-    credentialsDir: CREDENTIALS_DIR,
-    ...(plan.trafficOps.usesCertificate && CLIENT_CERTIFICATE_KEYS),
+    ...(cdnConfigMap === undefined
+      ? { url, insecure, credentialsDir: CREDENTIALS_DIR, ...(usesCertificate && CLIENT_CERTIFICATE_KEYS) }
+      : { cdnConfigMap }),
     cdnName: plan.cdn,
     httpListener: `:${HTTP_PORT}`,
   });

@@ -167,7 +167,9 @@ function container(plan: GroupPlan): Wire<V1Container> {
       { name: 'config', mountPath: CONFIG_DIR, readOnly: true },
       { name: 'snapshot', mountPath: SNAPSHOT_DIR, readOnly: true },
       { name: STATE_VOLUME, mountPath: STATE_DIR },
-      { name: CREDENTIALS_VOLUME, mountPath: CREDENTIALS_DIR, readOnly: true },
+      ...(credentials(plan.trafficOps).length === 0
+        ? []
+        : [{ name: CREDENTIALS_VOLUME, mountPath: CREDENTIALS_DIR, readOnly: true }]),
       ...(plan.site === null ? [] : [{ name: SITE_VOLUME, mountPath: SITE_TLS_DIR, readOnly: true }]),
     ],
   };
@@ -188,11 +190,12 @@ function volumes({ name, cdn, trafficOps, site }: GroupPlan): Wire<V1Volume>[] {
   }));
   // With named keys, a Secret that lacks one keeps the pod from starting, and an event says which.
   const items = Object.values(SITE_FILES).map((key) => ({ key, path: key }));
+  const sources = credentials(trafficOps);
   return [
     { name: 'config', projected: { sources: configFiles(name) } },
     { name: 'snapshot', projected: { sources: pieces } },
     { name: STATE_VOLUME, emptyDir: {} },
-    { name: CREDENTIALS_VOLUME, projected: { sources: credentials(trafficOps) } },
+    ...(sources.length === 0 ? [] : [{ name: CREDENTIALS_VOLUME, projected: { sources } }]),
     ...(site === null ? [] : [{ name: SITE_VOLUME, secret: { secretName: site.tlsSecret, items } }]),
   ];
 }
@@ -207,11 +210,16 @@ function configFiles(group: GroupName): Wire<V1VolumeProjection>[] {
 }
 
 /** Credentials as files: Kubernetes updates files while the monitor runs, but not environment variables. */
-function credentials({ secretName, usesCertificate, ca }: TrafficOpsAccess): Wire<V1VolumeProjection>[] {
+function credentials({
+  secretName,
+  usesCertificate,
+  ca,
+  cdnConfigMap,
+}: TrafficOpsAccess): Wire<V1VolumeProjection>[] {
   // The Secret's own `ca.crt` is left out: it names the issuer of the client certificate, not that of Traffic Ops.
   const keys = usesCertificate ? Object.values(TLS_FILES) : ['username', 'password'];
   const items = keys.map((key) => ({ key, path: key }));
-  const secret = { secret: { name: secretName, items } };
-  if (ca === null) return [secret];
-  return [secret, { configMap: { name: ca.name, items: [{ key: ca.key, path: 'ca.crt' }] } }];
+  const secrets = cdnConfigMap === undefined ? [{ secret: { name: secretName, items } }] : [];
+  if (ca === null) return secrets;
+  return [...secrets, { configMap: { name: ca.name, items: [{ key: ca.key, path: 'ca.crt' }] } }];
 }

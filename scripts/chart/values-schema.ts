@@ -126,6 +126,11 @@ function schemaWithForms(): Schema {
         shrinkHoldSeconds: whole(0),
         maxMebibytes: whole(1),
       }),
+      cdnFile: exactly({
+        // A string keeps the file as it is, and the monitors check it.
+        content: { type: ['object', 'string'] },
+        existingConfigMap: text,
+      }),
       groupDefaults: group,
       groups: {
         type: 'object',

@@ -245,10 +245,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
-              summary: Traffic Ops has not confirmed the snapshot of tm-1 for 17m 5s.
+              summary: The snapshot of tm-1 has not been confirmed for 17m 5s.
               description: &stale >-
-                Since then, or since tm-1 has started, Traffic Ops has returned no usable snapshot. Polling continues with
-                the last one; changes in Traffic Ops do not arrive.
+                Since then, or since tm-1 has started, Traffic Ops or the CDN file has had no usable snapshot. Polling
+                continues with the last one; changes do not arrive.
               runbook: &stale-page docs/runbooks/TrafficMonitorSnapshotStale.md
               web_ui: "#events?only=causes"
       - { eval_time: 30m, alertname: TrafficMonitorSnapshotStale, exp_alerts: [] }
@@ -267,7 +267,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
-              summary: Traffic Ops has not confirmed the snapshot of tm-1 for 40m 5s.
+              summary: The snapshot of tm-1 has not been confirmed for 40m 5s.
               description: *stale
               runbook: *stale-page
               web_ui: "#events?only=causes"
@@ -287,7 +287,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
-              summary: Traffic Ops has not confirmed the snapshot of tm-1 for 7m 5s.
+              summary: The snapshot of tm-1 has not been confirmed for 7m 5s.
               description: *stale
               runbook: *stale-page
               web_ui: "#events?only=causes"

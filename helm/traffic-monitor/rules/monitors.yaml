@@ -115,10 +115,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Traffic Ops has not confirmed the snapshot of {{ $labels.instance }} for {{ $value | humanizeDuration }}.
+          summary: The snapshot of {{ $labels.instance }} has not been confirmed for {{ $value | humanizeDuration }}.
           description: >-
-            Since then, or since {{ $labels.instance }} has started, Traffic Ops has returned no usable snapshot.
-            Polling continues with the last one; changes in Traffic Ops do not arrive.
+            Since then, or since {{ $labels.instance }} has started, Traffic Ops or the CDN file has had no usable
+            snapshot. Polling continues with the last one; changes do not arrive.
           runbook: docs/runbooks/TrafficMonitorSnapshotStale.md
           web_ui: "#events?only=causes"
 

@@ -22,7 +22,7 @@
 {{- end -}}
 {{- end -}}
 {{- if not .Values.cdn -}}
-{{- fail "cdn is not set: set it to the name of the CDN in Traffic Ops" -}}
+{{- fail "cdn is not set: set it to the name of the CDN in Traffic Ops or in the CDN file" -}}
 {{- end -}}
 {{- if and .Values.trafficOps.clientCertificateSecret (hasPrefix "http:" .Values.trafficOps.url) -}}
 {{- fail "trafficOps.clientCertificateSecret is set, but trafficOps.url is an http URL: a client certificate needs https" -}}
@@ -167,6 +167,13 @@ The lookup is empty in `helm template`: kubectl would grant the right permanentl
 {{- $names := list -}}
 {{- range .Values.operator.extraEnv -}}{{- $names = append $names .name -}}{{- end -}}
 {{- if or .Values.trafficOps.url (has "TRAFFIC_OPS_URL" $names) -}}true{{- end -}}
+{{- end -}}
+
+{{/* Name of the ConfigMap with the CDN file, or nothing if there is none. */}}
+{{- define "tm.cdnConfigMap" -}}
+{{- with .Values.cdnFile -}}
+{{- .existingConfigMap | default (ternary "" (printf "%s-cdn" (include "tm.fullname" $)) (empty .content)) -}}
+{{- end -}}
 {{- end -}}
 
 {{- define "tm.trafficOpsSecret" -}}
@@ -317,12 +324,22 @@ containers:
       - name: groups
         mountPath: /etc/groups-of-release
         readOnly: true
+      {{- if .root.Values.cdnFile.content }}
+      - name: cdn-file
+        mountPath: /etc/cdn-file
+        readOnly: true
+      {{- end }}
     {{- end }}
 {{- if .mountGroups }}
 volumes:
   - name: groups
     configMap:
       name: {{ include "tm.fullname" .root }}-groups
+  {{- if .root.Values.cdnFile.content }}
+  - name: cdn-file
+    configMap:
+      name: {{ include "tm.cdnConfigMap" .root | quote }}
+  {{- end }}
 {{- end }}
 {{- end -}}
 

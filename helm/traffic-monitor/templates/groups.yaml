@@ -52,11 +52,11 @@ spec:
 {{- $groups := list -}}
 {{- range $name, $spec := .Values.groups -}}
 {{- $merged := mergeOverwrite (deepCopy $.Values.groupDefaults) (deepCopy ($spec | default dict)) -}}
-{{- if not (or (include "tm.hasDefaultUrl" $) ($merged.trafficOps).url) -}}
-{{- fail (printf "groups.%s has no URL of Traffic Ops: set trafficOps.url, or trafficOps.url of this group" $name) -}}
+{{- if not (or (include "tm.hasDefaultUrl" $) (include "tm.cdnConfigMap" $) ($merged.trafficOps).url) -}}
+{{- fail (printf "groups.%s has no URL of Traffic Ops: set trafficOps.url, or trafficOps.url of this group; without Traffic Ops, set cdnFile.content" $name) -}}
 {{- end -}}
 {{- if not (or $merged.location (eq "buckets" ($merged.strategy | default "closest"))) -}}
-{{- fail (printf "groups.%s has no location: set it to the cachegroup in Traffic Ops that is nearest to the group" $name) -}}
+{{- fail (printf "groups.%s has no location: set it to the cachegroup that is nearest to the group" $name) -}}
 {{- end -}}
 {{- $groups = append $groups (dict "name" $name "spec" $merged) -}}
 {{- end -}}

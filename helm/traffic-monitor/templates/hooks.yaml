@@ -4,6 +4,9 @@
   "seconds" .Values.hooks.applySeconds "account" (include "tm.groupsAccount" .)
   "env" (list (dict "name" "GROUPS_FILE" "value" "/etc/groups-of-release/groups.json")
     (dict "name" "GROUPS_OWNER" "value" (ternary "helm" "job" .Values.groupsAsObjects))) }}
+{{- if .Values.cdnFile.content }}
+{{- $_ := set $apply "env" (append $apply.env (dict "name" "CDN_FILE" "value" "/etc/cdn-file/cdn.yaml")) }}
+{{- end }}
 {{- $uninstall := dict "command" "uninstall" "hooks" "post-delete"
   "seconds" .Values.hooks.removeSeconds "account" (include "tm.uninstallAccount" .)
   "env" (list (dict "name" "DELETE_CRD" "value" (include "tm.jobDeletesCrd" . | default "false"))) }}

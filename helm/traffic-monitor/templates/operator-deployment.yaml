@@ -138,6 +138,10 @@ spec:
   value: {{ ternary "none" (int64 .Values.runAsUser) (kindIs "invalid" .Values.runAsUser) | quote }}
 - name: COMMON_LABELS
   value: {{ toJson .Values.commonLabels | quote }}
+{{- with include "tm.cdnConfigMap" . }}
+- name: CDN_CONFIG_MAP
+  value: {{ . | quote }}
+{{- end }}
 - name: TRAFFIC_OPS_URL
   value: {{ .Values.trafficOps.url | quote }}
 - name: TRAFFIC_OPS_SECRET
