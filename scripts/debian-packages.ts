@@ -39,6 +39,8 @@ export const debianPackages: readonly DebianPackage[] = [
   { name: 'nginx-light', neededBy: 'e2e/other-caches, bench: a real cache, and cheap simulated ones' },
   { name: 'varnish', neededBy: 'e2e/other-caches: a real cache' },
   { name: 'prometheus-node-exporter', neededBy: 'e2e/other-caches: load and interfaces of a real machine' },
+  { name: 'pdns-server', neededBy: 'e2e/other-caches: DNS answers that follow the verdicts' },
+  { name: 'pdns-backend-bind', neededBy: 'e2e/other-caches: zone files for PowerDNS' },
   { name: 'wrk', neededBy: 'bench: load on CrStates' },
 ];
 

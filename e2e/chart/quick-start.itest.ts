@@ -72,6 +72,25 @@ describe('the shortest way to a monitored CDN works', { skip: missing ?? false }
     for (const { text } of blocks.filter(({ document }) => document === chartPage))
       await ground.run(text.replaceAll(namespace, other));
   });
+
+  test('with a CDN file instead of Traffic Ops, whose mistakes fail the release', async () => {
+    const [page, other] = ['docs/cdn-file.md', 'cdn-file'];
+    const example = codeIn(page, readProjectFile(page)).fences[0]?.text ?? '';
+    const command = blocks.find(({ document }) => document === page)?.text.replaceAll(namespace, other) ?? '';
+    const release = (text: string): Promise<string> => {
+      fs.writeFileSync(path.join(ground.shell.folder, 'cdn.yaml'), text);
+      // The release of the chart's page owns the CRD.
+      return ground.run(`${command} --set crds.enabled=false`);
+    };
+    ground.attend(other);
+    assert.doesNotMatch(await release(example), /Traffic Ops|WARNING/);
+    const polled = `kubectl get tmg uk fr --namespace ${other} --output 'jsonpath={.items[*].status.cachegroups[*]}'`;
+    await ground.plane.until(
+      'both groups to poll',
+      async () => (await ground.run(polled)) === 'london paris',
+    );
+    await assert.rejects(release(example.replace('48.9', 'north')), /line 17: latitude of cachegroup/);
+  });
 });
 
 test('the examples name an image, and install into the namespace that they create', () => {

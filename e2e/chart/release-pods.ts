@@ -101,8 +101,10 @@ export class ReleasePods {
     const file = await this.kubeconfigOf(serviceAccountName);
     const environment = Object.fromEntries(container.env.map(({ name, value = '' }) => [name, value]));
     for (const [name, value] of this.replaced) if (name in environment) environment[name] = value;
-    if (environment['GROUPS_FILE'] !== undefined)
-      environment['GROUPS_FILE'] = await this.#groupsFile(`${environment['RELEASE']}`);
+    for (const name of ['GROUPS_FILE', 'CDN_FILE']) {
+      const key = path.basename(environment[name] ?? '');
+      if (key !== '') environment[name] = await this.#mountedFile(`${environment['RELEASE']}`, key);
+    }
     return new Promise((resolve) => {
       execFile(
         process.execPath,
@@ -131,13 +133,13 @@ export class ReleasePods {
   }
 
   /** The file that would be mounted into the pod. */
-  async #groupsFile(release: string): Promise<string> {
+  async #mountedFile(release: string, key: string): Promise<string> {
     const selector = encodeURIComponent(`app.kubernetes.io/instance=${release}`);
     const maps = await this.#plane.admin.list(
       `/api/v1/namespaces/${this.#namespace}/configmaps?labelSelector=${selector}`,
     );
-    const texts = maps.map(({ data }) => (data as Readonly<Record<string, string>>)['groups.json'] ?? '');
-    const file = path.join(this.#folder, `${release}.json`);
+    const texts = maps.map(({ data }) => (data as Readonly<Record<string, string>>)[key] ?? '');
+    const file = path.join(this.#folder, `${release}-${key}`);
     fs.writeFileSync(file, texts.find((text) => text !== '') ?? '');
     return file;
   }

@@ -135,5 +135,6 @@ test('docs/routes.md and the OpenAPI description list exactly the routes of the 
   const served = [...new Set(sources.flatMap(routesIn).sort())];
   assert.deepEqual([...new Set(routesIn('docs/routes.md'))].sort(), served);
   const described = Object.keys(JSON.parse(readProjectFile('schemas/openapi.json')).paths);
-  assert.deepEqual(described.filter((path) => /^\/(publish|api)\/[^/]+$/.test(path)).sort(), served);
+  const routes = described.flatMap((path) => /^\/(?:publish|api)\/[^/]+/.exec(path) ?? []);
+  assert.deepEqual([...new Set(routes)].sort(), served);
 });

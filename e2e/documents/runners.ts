@@ -56,13 +56,23 @@ const selections = {
   },
   'e2e/chart/quick-start.itest.ts': {
     form: 'block',
-    documents: ['README.md', 'helm/traffic-monitor/README.md'],
+    documents: ['README.md', 'helm/traffic-monitor/README.md', 'docs/cdn-file.md'],
     programs: /^(kubectl|helm) /,
   },
   'e2e/documents/programs.itest.ts': {
     form: 'block',
     documents: ['sim/README.md', 'README.md', 'docs/configuration.md', 'docs/web-ui.md', 'docs/status.md'],
     programs: /^(node_modules\/\.bin\/node|curl|traffic-monitor status) /,
+  },
+  'e2e/monitor/cdn-file.itest.ts': {
+    form: 'block',
+    documents: ['README.md'],
+    programs: /^npm start /,
+  },
+  'e2e/other-caches/dns-and-prometheus.itest.ts': {
+    form: 'block',
+    documents: ['docs/cdn-file.md'],
+    programs: /^traffic-monitor /,
   },
   'e2e/packages/rpm.itest.ts': {
     form: 'block',

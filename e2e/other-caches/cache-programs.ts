@@ -25,14 +25,15 @@ export function recipeParameter(name: string): string {
   return value;
 }
 
-function recipeBlock(language: string): string {
-  const block = codeIn(RECIPE, readProjectFile(RECIPE)).fences.find((fence) => fence.language === language);
-  if (block === undefined) throw new Error(`${RECIPE} has no ${language} block`);
+/** Returns the first block of a language in a document. */
+export function recipeBlock(language: string, page = RECIPE): string {
+  const block = codeIn(page, readProjectFile(page)).fences.find((fence) => fence.language === language);
+  if (block === undefined) throw new Error(`${page} has no ${language} block`);
   return block.text;
 }
 
 /** Returns an nginx without an origin. Its files go into `folder`. */
-export function nginx(folder: string, port: number): BackgroundProgram {
+export function nginx(folder: string, port: number, host = '127.0.0.1'): BackgroundProgram {
   const config = path.join(folder, 'nginx.conf');
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (kind) => `${kind}_temp_path ${kind};`,
@@ -40,7 +41,7 @@ export function nginx(folder: string, port: number): BackgroundProgram {
   fs.writeFileSync(
     config,
     `daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
-    http { access_log off; ${temporary.join(' ')} server { listen 127.0.0.1:${port}; ${recipeBlock('nginx')} } }`,
+    http { access_log off; ${temporary.join(' ')} server { listen ${host}:${port}; ${recipeBlock('nginx')} } }`,
   );
   return new BackgroundProgram('nginx', NGINX, ['-p', folder, '-c', config], folder);
 }
@@ -56,9 +57,14 @@ export function varnish(folder: string, port: number): BackgroundProgram {
 }
 
 /** Returns a node_exporter that also reports the series in the `.prom` files in `folder`. */
-export function nodeExporter(folder: string, port: number, options: readonly string[]): BackgroundProgram {
+export function nodeExporter(
+  folder: string,
+  port: number,
+  options: readonly string[],
+  host = '127.0.0.1',
+): BackgroundProgram {
   const args = [
-    `--web.listen-address=127.0.0.1:${port}`,
+    `--web.listen-address=${host}:${port}`,
     `--collector.textfile.directory=${folder}`,
     // Debian leaves out loopback, the one interface that every machine has.
     '--collector.netdev.device-exclude=^$',

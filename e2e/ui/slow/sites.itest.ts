@@ -35,7 +35,7 @@ test('the demo shows three sites, one of which is cut off and returns', {
     until(line, async () => (await (await fetch(`${url}metrics`)).text()).includes(`\n${line}\n`));
 
   await t.test('the other sites are reachable, and are not linked', async () => {
-    await shows(page, '#site-head', /london · listed in Traffic Ops · certificate expires/);
+    await shows(page, '#site-head', /london · listed in the snapshot · certificate expires/);
     for (const site of ['new-york', 'tokyo']) await cardShows(page, site, /^[\w-]+sitereachable/);
     await shows(page, '#tile-groups', /3 of 3/);
     assert.deepEqual(await page.locator('.members a').allTextContents(), ['lon-0', 'lon-1']);
