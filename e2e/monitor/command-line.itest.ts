@@ -26,7 +26,7 @@ describe('every program', () => {
   for (const [module, command] of programs) {
     it(`${module} prints its help and its version`, () => {
       const help = run(module, '--help');
-      assert.match(help.stdout, new RegExp(`^(usage: )?node ${module}.*\n\n`));
+      assert.match(help.stdout, new RegExp(`^(usage: )?node ${module}.*\n( +node ${module} .*\n)?\n`));
       assert.match(help.stdout, /\n {2}--version +show the version\n/);
       assert.deepEqual([help.status, help.stderr], [0, '']);
       const known = revision === null ? '' : ` (revision ${revision})`;

@@ -34,6 +34,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^(DeliveryServiceState.disabledLocations\[|DsStatValue.value\[|ObservationsRequest)/,
   // IPv6, several interfaces, and other caches than Traffic Server.
   /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.(url|host))$/,
+  // These monitors use Traffic Ops.
+  /^Overview.cdnFile$/,
   // Traffic Ops 8 does not send it.
   /^SnapshotFetch.stats.tm_path$/,
   // Holds, relapses of a minimum, and outliers.
@@ -163,7 +165,7 @@ test('every response matches the OpenAPI description, and they confirm all of it
       (await legacy.get('/metrics')).text.match(/(?<=^tm_requests_total\{route=")[^"?]+/gm) ?? [];
     assert.ok(routes.length > 0);
     for (const route of [...routes, ...(await readStaticPages(null, assert.fail)).keys()])
-      checker.pathOf(route);
+      checker.pathOf(route === '/api/cache-health' ? `${route}/NAME` : route);
   });
 
   await t.test('the site port serves only the marked routes, and only to sites', async () => {
@@ -193,6 +195,12 @@ test('every response matches the OpenAPI description, and they confirm all of it
   });
 
   await t.test('with a lost peer and a lost site', async () => {
+    // A paused peer's last answer counts until its next poll times out, so these caches are disputed.
+    children[2]?.signal('SIGSTOP');
+    const disputed = caches.slice(4, 6);
+    for (const cache of disputed) await cdn.farm.update(cache, { httpStatus: 500 });
+    await untilSeen(/^CacheTable.disputed/, /^.api.caches$/);
+    for (const cache of disputed) await cdn.farm.update(cache, { httpStatus: 200 });
     children[2]?.signal('SIGKILL');
     await untilSeen(
       /incomplete|pollerError/,

@@ -128,7 +128,7 @@ function schemaWithForms(): Schema {
       }),
       cdnFile: exactly({
         // A string keeps the file as it is, and the monitors check it.
-        content: { type: ['object', 'string'] },
+        content: { type: ['object', 'string', 'null'] },
         existingConfigMap: text,
       }),
       groupDefaults: group,
