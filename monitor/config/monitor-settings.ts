@@ -2,7 +2,7 @@ import { MONITOR_KEYS } from './monitor-keys.ts';
 import { type Parsed, readKeys, SettingsError, type ValuesOf } from './read-keys.ts';
 import type { MonitorSettings, SiteSettings } from './settings.ts';
 
-/** With `--cdn`, a monitor writes no files unless it is told to, and logs each edit that it applies. */
+/** With `--cdn`, backup files are off by default, and the info log is on so that it shows each edit. */
 export const KEYS_WITH_CDN_FLAG: typeof MONITOR_KEYS = {
   ...MONITOR_KEYS,
   crconfig_backup_file: { ...MONITOR_KEYS.crconfig_backup_file, initial: '' },
