@@ -46,6 +46,8 @@ export function readCdn(root: YamlNode, wantedName: string) {
   const servers = readCachegroups(reader, top.entries.get('cachegroups'), profiles);
   const config = readParameters(reader, top.entries.get('parameters'));
   reader.finish();
+  if (profiles.length === 0)
+    throw new CdnFileError([`line ${top.entries.get('profiles')?.line}: "profiles" has no profile`]);
   if (servers.trafficServers.length === 0)
     throw new CdnFileError([`line ${lastLine(file)}: the file ends without any cache`]);
   return {
@@ -135,7 +137,7 @@ function readCache(
   const owner = `cache ${quoted(entry.key)}`;
   const { values, isClean } = reader.fields(entry, owner, CACHE_KEYS);
   const profile = profiles.get(String(values.get('profile') ?? 'default').toLowerCase());
-  // Without any profile, the cause has been reported.
+  // A file without profiles gets one message, instead of one for each cache.
   const problem = isClean && profiles.size > 0 ? cacheProblem(values, profile, profiles) : null;
   if (problem !== null) reader.refuse(entry.line, `${owner} ${problem}`);
   const addresses = [values.get('ip'), values.get('ip6')].filter((address) => address !== undefined);

@@ -145,6 +145,7 @@ describe('a CDN file is refused with the line and the cause', () => {
   const cases: [string, RegExp][] = [
     ['', /^line 1: the file is empty$/],
     [`\`\`\`yaml\n${EXAMPLE}`, /^line 1: not valid YAML: .*remove the lines with/],
+    [edit(/profiles:.*(?=cachegroups)/s, 'profiles: {}\n'), /^line 2: "profiles" has no profile$/],
     ['just text', /^line 1: the CDN is a single value/],
     [edit('name:', 'nmae:'), /^line 1: the CDN has the unknown key "nmae": its keys are name, profiles/],
     [
