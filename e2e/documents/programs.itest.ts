@@ -13,15 +13,17 @@ import { commandsOf } from './runners.ts';
 import { runCommands, type Shell, startCommand } from './shell.ts';
 
 /** The parts of the project that the programs need. */
-const linked = ['common', 'monitor', 'node_modules', 'package.json', 'sim'];
+const linked = ['common', 'monitor', 'node_modules', 'package.json', 'scripts', 'sim'];
 /** Skips the drain period, in which a stopped monitor keeps serving. */
 const graceMs = 0;
 
 /** A monitor is ready after two polls of each kind, so short intervals speed up the test. */
 const shortIntervals = ' --health-interval 500 --stat-interval 1000';
 
+const commands = commandsOf('e2e/documents/programs.itest.ts');
+const isNpm = ({ text }: { readonly text: string }): boolean => text.startsWith('npm ');
 const commandOf = (document: string): string =>
-  commandsOf('e2e/documents/programs.itest.ts').find((one) => one.document === document)?.text ?? '';
+  commands.find((one) => one.document === document && !isNpm(one))?.text ?? '';
 
 /** Returns the README's example of a config file. */
 function exampleOf(file: string): Readonly<Record<string, unknown>> {
@@ -59,7 +61,10 @@ describe('without Kubernetes, as the documents say,', () => {
   before(async () => {
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-programs-'));
     for (const name of linked) fs.symlinkSync(path.join(projectRoot, name), path.join(folder, name));
-    shell = { folder, environment: { PATH: `${process.env['PATH']}`, HOME: folder } };
+    shell = {
+      folder,
+      environment: { PATH: `${process.env['PATH']}`, HOME: folder, npm_config_update_notifier: 'false' },
+    };
     port = await freePort();
   });
 
@@ -99,6 +104,10 @@ describe('without Kubernetes, as the documents say,', () => {
       .replace('http://tm-1.example.net', `http://127.0.0.1:${port} --timeout 120`);
     // The exit code is 1 if the simulation has a cache down.
     assert.ok(JSON.parse(await runCommands(`${status} || [ $? = 1 ]`, shell)).counts.all > 0);
+    const inClone = commands
+      .find(isNpm)
+      ?.text.replace('http://tm-1.example.net', `http://127.0.0.1:${port} --timeout 120`);
+    assert.match(await runCommands(`${inClone} || [ $? = 1 ]`, shell), /^CDN .* caches available/);
     await monitor.stop(graceMs);
   });
 

@@ -62,7 +62,7 @@ const selections = {
   'e2e/documents/programs.itest.ts': {
     form: 'block',
     documents: ['sim/README.md', 'README.md', 'docs/configuration.md', 'docs/web-ui.md', 'docs/status.md'],
-    programs: /^(node_modules\/\.bin\/node|curl|traffic-monitor status) /,
+    programs: /^(node_modules\/\.bin\/node|curl|(traffic-monitor|npm start --silent --) status) /,
   },
   'e2e/monitor/cdn-file.itest.ts': {
     form: 'block',
