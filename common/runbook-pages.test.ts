@@ -46,8 +46,9 @@ describe('the runbook pages', () => {
     for (const [route, html] of pages)
       for (const link of linksOf(html)) assert.ok(pages.has(link), `${route}: ${link}`);
     assert.deepEqual(
-      linksOf(pages.get('/runbooks/')),
+      linksOf(pages.get('/runbooks/')).sort(),
       [...pages.keys()].filter((route) => route.includes('TrafficMonitor')),
+      'list each runbook once in docs/runbooks/README.md',
     );
   });
 });

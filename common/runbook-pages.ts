@@ -46,8 +46,7 @@ export async function readRunbooks(): Promise<ReadonlyMap<string, Runbook>> {
   const alerts = names.filter((name) => name !== INDEX);
   const runbooks = new Map<string, Runbook>();
   for (const name of names) {
-    let markdown = await readFile(path.join(folder, `${name}.md`), 'utf8');
-    if (name === INDEX) markdown += `\n## Alerts\n\n${alerts.map((alert) => `- ${alert}`).join('\n')}`;
+    const markdown = await readFile(path.join(folder, `${name}.md`), 'utf8');
     const runbook: Runbook = {
       source: pageOf(name, markdown),
       async html() {
