@@ -52,6 +52,7 @@ export async function measureHistory(cdn: string, names: readonly string[], file
       kbps: Math.random() * 1e10,
       capacityKbps: 1e11,
       availableCapacityKbps: 1e11,
+      usableKbps: 1e11,
       unmeasured: 0,
     };
     if (isRecent || step % WEEK_STEP_MS === 0) history.trends.addCdnPoint(combined.sorted, totals, timeMs);

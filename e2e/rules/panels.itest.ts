@@ -102,6 +102,17 @@ it('a cachegroup is as full as its available caches are, as in the alerts', { sk
   assertShown(t, [half(4000), half(0)], { 'Which cachegroups are full?': { '{cachegroup="paris"}': 0.5 } });
 });
 
+it('a cachegroup is as full as its lowest limits say, not its links', { skip }, (t) => {
+  const monitor: Scraped = {
+    tm_gate_open: 1,
+    'tm_cachegroup_demand_kbps{cachegroup="paris"}': 3000,
+    'tm_cachegroup_usable_capacity_kbps{cachegroup="paris"}': 10_000,
+    'tm_cachegroup_traffic_kbps{cachegroup="paris"}': 3000,
+    'tm_cachegroup_traffic_limit_kbps{cachegroup="paris"}': 4000,
+  };
+  assertShown(t, [monitor], { 'Which cachegroups are full?': { '{cachegroup="paris"}': 0.75 } });
+});
+
 it('a lost path is between a group and a cachegroup, and counts once for all monitors', { skip }, (t) => {
   const lost = 'tm_cachegroup_caches_path_lost{cachegroup="paris",up_from="amer"}';
   const emea = 'tm_monitor_info{group="emea"}';

@@ -33,7 +33,7 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^Observations.summaries\[\].observation.sinceAgeMs$/,
   /^(DeliveryServiceState.disabledLocations\[|DsStatValue.value\[|ObservationsRequest)/,
   // IPv6, several interfaces, and other caches than Traffic Server.
-  /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.(url|host))$/,
+  /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.(url|host))$|\.interfaceLimitKbps/,
   // These monitors use Traffic Ops.
   /^Overview.cdnFile$/,
   // Traffic Ops 8 does not send it.

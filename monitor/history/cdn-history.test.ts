@@ -129,7 +129,7 @@ describe('trends', () => {
     const sample = (timeMs: number, kbps: number | null = 8000) => {
       trends.addCdnPoint(
         made.combined.sorted,
-        { kbps: kbps ?? 0, capacityKbps: 9000, availableCapacityKbps: 9000, unmeasured: 0 },
+        { kbps: kbps ?? 0, capacityKbps: 9000, availableCapacityKbps: 9000, usableKbps: 9000, unmeasured: 0 },
         timeMs,
       );
       trends.addCachePoints(made.combined.sorted, () => ({ kbps, loadAverage: kbps && 0.25 }), timeMs);
@@ -198,7 +198,7 @@ describe('trends', () => {
     sample(20, 8500);
     trends.addCdnPoint(
       combined.sorted,
-      { kbps: 9, capacityKbps: 9, availableCapacityKbps: 9, unmeasured: 1 },
+      { kbps: 9, capacityKbps: 9, availableCapacityKbps: 9, usableKbps: 9, unmeasured: 1 },
       20.5,
     );
     recordError(states, EDGE, 21, 'refused');

@@ -86,7 +86,7 @@ const changeRow = ({
 
 const pointRow = (point: CdnPoint) => [
   ...[point.timeMs, point.kbps, point.capacityKbps, point.availableCapacityKbps],
-  ...[point.unmeasured, point.available, point.down],
+  ...[point.unmeasured, point.available, point.down, point.usableKbps],
 ];
 
 export interface Reading {
@@ -247,6 +247,8 @@ const pointOf = (row: readonly unknown[]): CdnPoint => ({
   unmeasured: number(row[4]),
   available: number(row[5]),
   down: number(row[6]),
+  // Version 0.2.0 records only the link speed.
+  usableKbps: number(row[7] ?? row[3]),
 });
 
 function number(value: unknown): number {

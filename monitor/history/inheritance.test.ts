@@ -314,7 +314,7 @@ describe('the format', () => {
     const { log, trends } = tm.history;
     assert.partialDeepStrictEqual(log.causes, [{ kind: 'applied', details: ['line'], seenBy: 'old' }]);
     assert.deepEqual([tm.changes(), log.ofCache(EDGE)[0]?.seenBy, tm.since()], [[], 'first', '9']);
-    assert.deepEqual(Object.values(trends.points[0] ?? {}), [START_MS, 1, 3, 2, 6, 5, 4]);
+    assert.deepEqual(Object.values(trends.points[0] ?? {}), [START_MS, 1, 3, 2, 6, 5, 4, 2]);
     const { availability, trend } = tm.past();
     assert.partialDeepStrictEqual(availability.day, { share: 0.9, outages: 3 });
     assert.deepEqual(trend.points, [{ timeMs: START_MS, isAvailable: true, kbps: 2000, loadAverage: 1.5 }]);

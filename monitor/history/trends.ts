@@ -33,12 +33,14 @@ export interface CdnPoint {
   readonly timeMs: number;
   readonly kbps: number;
   readonly capacityKbps: number;
-  /** The capacity of the caches that routers may use. */
+  /** The link speed of the caches that routers may use. */
   readonly availableCapacityKbps: number;
-  /** The available caches whose traffic or speed was unknown. The sums lack them. */
+  /** The available caches whose traffic or capacity was unknown. The sums lack them. */
   readonly unmeasured: number;
   readonly available: number;
   readonly down: number;
+  /** The traffic that the caches that routers may use can send within their limits. */
+  readonly usableKbps: number;
 }
 
 /** All caches at one time. */
@@ -71,6 +73,7 @@ export class Trends implements TrendData {
       capacityKbps,
       availableCapacityKbps,
       unmeasured,
+      usableKbps,
     }: Omit<CdnPoint, 'timeMs' | 'available' | 'down'>,
     timeMs: number,
   ): void {
@@ -89,6 +92,7 @@ export class Trends implements TrendData {
       unmeasured,
       available,
       down,
+      usableKbps,
     };
     this.points = withNewest(this.points, point, HOURS);
     this.weekPoints = perStep([...this.weekPoints, point], WEEK, timeMs, worst);
@@ -144,8 +148,7 @@ const scaleOf = (sample: CacheSample | undefined): Scale => ({
 
 /** Traffic and capacity come from the more complete moment, or else the fuller one, so their ratio has occurred. */
 function worst(earlier: CdnPoint, later: CdnPoint): CdnPoint {
-  const useOf = ({ kbps, availableCapacityKbps }: CdnPoint): number =>
-    kbps / Math.max(1, availableCapacityKbps);
+  const useOf = ({ kbps, usableKbps }: CdnPoint): number => kbps / Math.max(1, usableKbps);
   const fuller =
     (later.unmeasured - earlier.unmeasured || useOf(earlier) - useOf(later)) > 0 ? earlier : later;
   const { available, down } = earlier.down > later.down ? earlier : later;

@@ -2,7 +2,15 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { cachegroupsOf, pickCachegroups } from './page/cachegroups.ts';
-import { cdnLoadOf, FULL, loadOf, type MeasuredCache, NEARLY_FULL, sendingOf } from './page/capacity.ts';
+import {
+  cdnLoadOf,
+  FULL,
+  loadOf,
+  type MeasuredCache,
+  NEARLY_FULL,
+  sendingOf,
+  useOfCache,
+} from './page/capacity.ts';
 import { capacityTile, remarksOn, survivalText, useText } from './page/capacity-texts.ts';
 import { percent } from './page/format.ts';
 import { initialState } from './page/page-state.ts';
@@ -70,6 +78,17 @@ describe('the capacity tile', () => {
       [cache(2), cache(50, { capacityKbps: 0 })],
       'unknown|20 % (2.00 Gbps) of 10.0 Gbps|partial: 1 cache not measured',
     ],
+    [
+      'divides by a limit below the link speed',
+      [cache(3.68, { limitKbps: 4 * GBPS })],
+      'bad|92 % of 4.00 Gbps|92 % in london',
+    ],
+    ['ignores a limit above the link speed', [cache(2, { limitKbps: 40 * GBPS })], 'good|20 % of 10.0 Gbps|'],
+    [
+      'needs no link speed if there is a limit',
+      [cache(3.4, { capacityKbps: 0, limitKbps: 4 * GBPS })],
+      'warn|85 % of 4.00 Gbps|85 % in london',
+    ],
     ['raises an alarm even if partial', [cache(9), cache(null)], 'bad|90 % of 10.0 Gbps|90 % in london'],
     [
       'keeps the words in which long names differ',
@@ -100,8 +119,8 @@ describe('a cachegroup that loses its largest available cache', () => {
   const cases: [expected: string, caches: MeasuredCache[]][] = [
     ['Yes: 40 %', [cache(2), cache(2), cache(null, { ...down, capacityKbps: 99 * GBPS })]],
     ['Barely: 100 %', [cache(5), cache(5)]],
-    ['No: 94 %, limit 91 %', [4.7, 4.7].map((gbps) => cache(gbps, { limitKbps: 9.1 * GBPS }))],
-    ['Barely: 48 %, limit 50 %', [cache(2.4), cache(2.4, { limitKbps: 5 * GBPS })]],
+    ['No: 103 %', [4.7, 4.7].map((gbps) => cache(gbps, { limitKbps: 9.1 * GBPS }))],
+    ['Barely: 96 %', [cache(2.4), cache(2.4, { limitKbps: 5 * GBPS })]],
     ['No: 110 %', [5.5, 5.5].map((gbps) => cache(gbps, { limitKbps: 99 * GBPS }))],
     ['No: 120 %', [cache(2), cache(10, { capacityKbps: 100 * GBPS })]],
     ['No: 110 %', [cache(1), cache(1), cache(9, down)]],
@@ -112,6 +131,13 @@ describe('a cachegroup that loses its largest available cache', () => {
   ];
   for (const [expected, caches] of cases)
     it(expected, () => assert.equal(survivalText(loadOf(caches)), expected));
+});
+
+it('the use of a cache is measured against its lowest limit', () => {
+  const limited = { limitKbps: 4 * GBPS };
+  const caches = [cache(2), cache(5, limited), cache(2, { ...limited, capacityKbps: 0 })];
+  assert.deepEqual(caches.map(useOfCache), [0.2, 1.25, 0.5]);
+  assert.deepEqual([cache(null), cache(2, { capacityKbps: 0 })].map(useOfCache), [null, null]);
 });
 
 it('the use of a cachegroup says when it is partial', () => {

@@ -78,10 +78,3 @@ table('how long ago', format.ago, [
   [[1000, 900], 'now'],
   [[1000, 6000], '5 s ago'],
 ]);
-
-it('the share of a zero capacity is unknown', () => {
-  assert.deepEqual(
-    [format.shareOf(5, 0), format.shareOf(null, 9), format.shareOf(5, 10), format.shareOf(20, 10)],
-    [null, null, 0.5, 1],
-  );
-});

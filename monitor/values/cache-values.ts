@@ -1,5 +1,6 @@
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import { monitoredCapacityKbps } from '../health/vitals.ts';
+import { interfaceLimitOf } from './traffic-limit.ts';
 
 /** The measurements of a cache. The first three are null while polls fail. The others are 0 if they are unknown. */
 export interface CacheValues {
@@ -12,6 +13,8 @@ export interface CacheValues {
   readonly capacityKbps: number;
   /** The capacity on Go's routes: the speed of the fastest interface. */
   readonly fastestKbps: number;
+  /** The total traffic at which the first of several interfaces reaches its `maxBandwidth`. */
+  readonly interfaceLimitKbps?: number;
 }
 
 /** Values that replace those of failed polls, and the monitor that has measured them. */
@@ -32,9 +35,13 @@ export const NO_VALUES: CacheValues = {
 export const isAnswered = ({ kbps }: CacheValues): boolean => kbps !== null;
 
 /** Returns what this monitor's own polls have measured. */
-export function ownValues({ polls }: Pick<CacheState, 'polls'>): CacheValues {
+export function ownValues({
+  polls,
+  monitored,
+}: Pick<CacheState, 'polls'> & Partial<Pick<CacheState, 'monitored'>>): CacheValues {
   const { isAnswering, vitals, goodDurationMs } = polls.health;
   const current = isAnswering ? vitals : null;
+  const interfaceLimitKbps = current && monitored && interfaceLimitOf(monitored, current);
   return {
     loadAverage: current?.loadAverage ?? null,
     kbps: current?.kbpsOut ?? null,
@@ -42,6 +49,7 @@ export function ownValues({ polls }: Pick<CacheState, 'polls'>): CacheValues {
     healthMs: Math.round(goodDurationMs),
     capacityKbps: monitoredCapacityKbps(vitals),
     fastestKbps: polls.capacityKbps,
+    ...(interfaceLimitKbps && { interfaceLimitKbps }),
   };
 }
 

@@ -27,6 +27,12 @@ export const nullable =
   (value, path) =>
     value === null ? null : shape(value, path);
 
+/** For a member that earlier releases do not send. */
+export const optional =
+  <T>(shape: Shape<T>): Shape<T | undefined> =>
+  (value, path) =>
+    value === undefined ? undefined : shape(value, path);
+
 export const list =
   <T>(shape: Shape<T>, maxLength: number): Shape<readonly T[]> =>
   (value, path) =>

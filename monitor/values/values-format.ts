@@ -4,7 +4,7 @@ import { type CacheName, cacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import { Unreadable } from '../parse/unreadable.ts';
 import type { CacheValues } from './cache-values.ts';
-import { amount, flag, list, nullable, record, text } from './shape.ts';
+import { amount, flag, list, nullable, optional, record, text } from './shape.ts';
 
 export const VALUES_ROUTE = '/api/cache-values';
 
@@ -56,6 +56,7 @@ const documentShape = record({
     healthMs: column,
     capacityKbps: column,
     fastestKbps: column,
+    interfaceLimitKbps: optional(sparseColumn),
   }),
 });
 
@@ -74,6 +75,7 @@ export function writeValues(
   const caches = rows.map(({ cache }) => cache);
   const hash = createHash('sha256').update(JSON.stringify(caches)).digest('hex').slice(0, 16);
   const origins = new Map<Origin, number>();
+  const limits = rows.map(({ values }) => rounded(values.interfaceLimitKbps ?? null));
   const columns = {
     origin: rows.map(({ origin }) => getOrCreate(origins, origin, () => origins.size)),
     loadAverage: rows.map(({ values }) => rounded(values.loadAverage)),
@@ -82,6 +84,7 @@ export function writeValues(
     healthMs: rows.map(({ values }) => rounded(values.healthMs) ?? 0),
     capacityKbps: rows.map(({ values }) => Math.max(0, values.capacityKbps)),
     fastestKbps: rows.map(({ values }) => Math.max(0, values.fastestKbps)),
+    ...(limits.some(Boolean) && { interfaceLimitKbps: limits }),
   };
   return JSON.stringify({
     cdn,
@@ -110,12 +113,13 @@ export function readValues(
   if (document.cdn !== cdn) throw new Unreadable(`it monitors CDN "${document.cdn}", not "${cdn}"`);
   const caches = document.caches?.map(cacheName) ?? (hash === known?.hash ? known.caches : null);
   if (caches === null) throw new Unreadable('the response lacks the names of the caches');
-  if (Object.values(columns).some(({ length }) => length !== caches.length))
+  if (Object.values(columns).some((values) => values !== undefined && values.length !== caches.length))
     throw new Unreadable('a column does not have one value per cache');
   const origins = document.origins.map(({ ageMs, ...poller }) => ({ ...poller, takenMs: sentMs - ageMs }));
   const rows = caches.map((cache, at) => {
     const origin = origins[columns.origin[at] ?? 0];
     if (origin === undefined) throw new Unreadable('a cache has no origin');
+    const interfaceLimitKbps = columns.interfaceLimitKbps?.[at];
     const values: CacheValues = {
       loadAverage: columns.loadAverage[at] ?? null,
       kbps: columns.kbps[at] ?? null,
@@ -123,6 +127,7 @@ export function readValues(
       healthMs: columns.healthMs[at] ?? 0,
       capacityKbps: columns.capacityKbps[at] ?? 0,
       fastestKbps: columns.fastestKbps[at] ?? 0,
+      ...(interfaceLimitKbps && { interfaceLimitKbps }),
     };
     return { cache, values, origin };
   });

@@ -5,33 +5,33 @@ tests:
   - name: a cachegroup fills up and empties; two monitors poll all of its caches
     interval: 1m
     input_series:
-      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "790x9 800x9 900x9 500x10"
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "1000x40"
-      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
         values: "790x9 800x9 900x9 500x10"
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
         values: "1000x40"
       # Cut off, with old values: it must neither hide the alert for paris nor raise one for rome.
       - {
-          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-3", cachegroup="paris"}',
+          series: 'tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-3", cachegroup="paris"}',
           values: "0x40",
         }
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-3", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-3", cachegroup="paris"}
         values: "1000x40"
       - {
-          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-3", cachegroup="rome"}',
+          series: 'tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-3", cachegroup="rome"}',
           values: "999x40",
         }
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-3", cachegroup="rome"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-3", cachegroup="rome"}
         values: "1000x40"
       # It belongs to another group, and measures no cache of paris.
       - {
-          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-4", cachegroup="rome"}',
+          series: 'tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-4", cachegroup="rome"}',
           values: "100x40",
         }
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-4", cachegroup="rome"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-4", cachegroup="rome"}
         values: "1000x40"
       - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x40" }
       - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x40" }
@@ -45,7 +45,7 @@ tests:
           - exp_labels: { severity: warning, cdn: cdn1, cachegroup: paris }
             exp_annotations:
               summary: Cachegroup paris is at 80% of its capacity.
-              description: The available caches of cachegroup paris of CDN cdn1 have little bandwidth left.
+              description: The available caches of cachegroup paris of CDN cdn1 have little bandwidth left below their limits.
               runbook: docs/runbooks/TrafficMonitorCachegroupNearlyFull.md
               web_ui: "#caches?cachegroup=paris&sort=use&order=down"
       - { eval_time: 19m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }
@@ -55,12 +55,47 @@ tests:
           - exp_labels: { severity: critical, cdn: cdn1, cachegroup: paris }
             exp_annotations:
               summary: Cachegroup paris is at 90% of its capacity.
-              description: The available caches of cachegroup paris of CDN cdn1 have almost no bandwidth left.
+              description: The available caches of cachegroup paris of CDN cdn1 are close to the traffic at which they go down.
               runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
               web_ui: "#caches?cachegroup=paris&sort=use&order=down"
       - { eval_time: 33m, alertname: TrafficMonitorCachegroupNearlyFull, exp_alerts: [] }
       - { eval_time: 33m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }
 
+  # Two caches of 10 Gbit/s with `availableBandwidthInKbps > 1750000`. The traffic grows by 1 % of the limit each
+  # minute, so the first cache goes down after 30 minutes, at 82.5 % of the link speed.
+  - name: both alerts fire before a threshold takes the first cache down
+    interval: 1m
+    input_series:
+      - series: tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "11550000+165000x30"
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "16500000x29 8250000"
+      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "11550000+165000x30"
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "20000000x29 10000000"
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x30" }
+    alert_rule_test:
+      - eval_time: 17m30s
+        alertname: TrafficMonitorCachegroupNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: Cachegroup paris is at 86.5% of its capacity.
+              description: The available caches of cachegroup paris of CDN cdn1 have little bandwidth left below their limits.
+              runbook: docs/runbooks/TrafficMonitorCachegroupNearlyFull.md
+              web_ui: "#caches?cachegroup=paris&sort=use&order=down"
+      - eval_time: 24m30s
+        alertname: TrafficMonitorCachegroupFull
+        exp_alerts:
+          - exp_labels: { severity: critical, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: Cachegroup paris is at 93.5% of its capacity.
+              description: The available caches of cachegroup paris of CDN cdn1 are close to the traffic at which they go down.
+              runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
+              web_ui: "#caches?cachegroup=paris&sort=use&order=down"
+
+  # From here on, the monitors are of version 0.2.0, and report only link speeds.
   - name: two members poll a share each, and only the sum counts
     interval: 1m
     input_series:
@@ -87,7 +122,7 @@ tests:
           - exp_labels: { severity: critical, cdn: cdn1, cachegroup: a&b c }
             exp_annotations:
               summary: Cachegroup a&b c is at 95% of its capacity.
-              description: The available caches of cachegroup a&b c of CDN cdn1 have almost no bandwidth left.
+              description: The available caches of cachegroup a&b c of CDN cdn1 are close to the traffic at which they go down.
               runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
               web_ui: "#caches?cachegroup=a%26b+c&sort=use&order=down"
 
@@ -114,7 +149,7 @@ tests:
           - exp_labels: { severity: critical, cdn: cdn1, cachegroup: paris }
             exp_annotations:
               summary: Cachegroup paris is at 120% of its capacity.
-              description: The available caches of cachegroup paris of CDN cdn1 have almost no bandwidth left.
+              description: The available caches of cachegroup paris of CDN cdn1 are close to the traffic at which they go down.
               runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
               web_ui: "#caches?cachegroup=paris&sort=use&order=down"
 
@@ -133,7 +168,7 @@ tests:
           - exp_labels: { severity: critical, cdn: cdn1, cachegroup: paris }
             exp_annotations:
               summary: Cachegroup paris is at 140% of its capacity.
-              description: The available caches of cachegroup paris of CDN cdn1 have almost no bandwidth left.
+              description: The available caches of cachegroup paris of CDN cdn1 are close to the traffic at which they go down.
               runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
               web_ui: "#caches?cachegroup=paris&sort=use&order=down"
 

@@ -22,8 +22,11 @@ async function assertOnFirstScreen(page: Page, selector: string): Promise<void> 
 }
 
 test('the web UI shows how full the CDN is', { skip: missingBrowser ?? false }, async (t) => {
-  // With links of 100 Gbps, a cache at 95 % is still within its bandwidth threshold.
-  const groups = await startTwoGroups(t, { cdn: { state: { speedMbps: 100_000, kbps: 5 * GBPS } } });
+  // The threshold leaves 100 Gbps of each link.
+  const thresholds = { loadavg: '25.0', availableBandwidthInKbps: `>${300 * GBPS}` };
+  const groups = await startTwoGroups(t, {
+    cdn: { state: { speedMbps: 400_000, kbps: 5 * GBPS }, world: { profile: { thresholds } } },
+  });
   const { cdn } = groups;
   const [full = '', other = ''] = groups.cachegroupsOf('emea');
   const url = groups.urlOf('amer');

@@ -53,7 +53,7 @@ export function watcher(name: string) {
     history.recordUptime(combined, values, ms(clock));
     history.trends.addCdnPoint(
       combined.sorted,
-      { kbps: 1, capacityKbps: 9, availableCapacityKbps: 9, unmeasured: 0 },
+      { kbps: 1, capacityKbps: 9, availableCapacityKbps: 9, usableKbps: 9, unmeasured: 0 },
       ms(clock),
     );
     if (clock % 120 === 0) history.trends.addCachePoints(combined.sorted, values, ms(clock));

@@ -2,6 +2,10 @@ import type { DeliveryServiceId } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { hasOwnVerdict, isKnown, isPolledLocally } from '../../health/cache-state.ts';
+import type { Vitals } from '../../health/vitals.ts';
+import { fullKbpsOf } from '../../ui/page/capacity.ts';
+import { ownValues } from '../../values/cache-values.ts';
+import { limitKbpsOf } from '../../values/traffic-limit.ts';
 import { currentVitals } from '../cache-statuses.ts';
 import { ownCapacityKbps } from '../totals.ts';
 
@@ -78,12 +82,26 @@ export interface CachegroupLoad {
   usableKbps: number;
 }
 
+/** The traffic and the capacity of a cache, or of one of its interfaces. */
+type Measure = (cache: CacheState, vitals: Vitals) => readonly { kbpsOut: number; maxKbps: number }[];
+
+/** Virtual interfaces report no speed. */
+export const byLinkSpeed: Measure = (_, { interfaces }) => interfaces.filter(({ maxKbps }) => maxKbps > 0);
+
+export const byLowestLimit: Measure = (cache, { kbpsOut }) => {
+  const values = ownValues(cache);
+  const { capacityKbps } = values;
+  const maxKbps = fullKbpsOf({ capacityKbps, limitKbps: limitKbpsOf(cache.monitored, values) });
+  return maxKbps === null ? [] : [{ kbpsOut, maxKbps }];
+};
+
 /**
  * Returns the load of each cachegroup in which this monitor measures a REPORTED cache. Health polls suffice.
  */
 export function cachegroupLoads(
   caches: readonly CacheState[],
   isAvailable: (cache: CacheState) => boolean,
+  measure: Measure,
 ): ReadonlyMap<string, CachegroupLoad> {
   const loads = new Map<string, CachegroupLoad>();
   for (const cache of caches) {
@@ -92,9 +110,7 @@ export function cachegroupLoads(
     if (vitals === null || cache.polls.health.goodPolls < 2) continue;
     if (!isPolledLocally(cache) || cache.monitored.status !== 'REPORTED') continue;
     const { cachegroup } = cache.monitored.server;
-    for (const { kbpsOut, maxKbps } of vitals.interfaces) {
-      // Virtual interfaces report no speed.
-      if (maxKbps <= 0) continue;
+    for (const { kbpsOut, maxKbps } of measure(cache, vitals)) {
       const load = loads.get(cachegroup) ?? { demandKbps: 0, usableKbps: 0 };
       loads.set(cachegroup, load);
       load.demandKbps += kbpsOut;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
-import { cacheServer, recordError, recordGood, statesOf } from '../../testing/configs.ts';
+import { cacheServer, networkInterface, recordError, recordGood, statesOf } from '../../testing/configs.ts';
 import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
 import type { MetricName } from './definitions.ts';
 import { type MonitorState, metricValues } from './values.ts';
@@ -31,6 +31,14 @@ describe('demand and usable capacity of a cachegroup', () => {
 
   it('are sums over its caches', () =>
     assert.deepEqual(loadOf(twoCaches().readState()), ['cg-1 16000', 'cg-1 20000000']));
+
+  it('keep the link speed, while the traffic limit has the lower maxBandwidth', () => {
+    const interfaces = [networkInterface(['192.0.2.2/24'], { maxBandwidth: 4_000_000 })];
+    const monitor = twoCaches({ interfaces }).readState();
+    assert.deepEqual(loadOf(monitor), ['cg-1 16000', 'cg-1 20000000']);
+    assert.deepEqual(seriesOf('tm_cachegroup_traffic_kbps', monitor), ['cg-1 16000']);
+    assert.deepEqual(seriesOf('tm_cachegroup_traffic_limit_kbps', monitor), ['cg-1 14000000']);
+  });
 
   it('count the traffic, but not the capacity, of a cache that is down and still answers', () => {
     const monitor = twoCaches().readState();

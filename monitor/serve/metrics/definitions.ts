@@ -62,6 +62,14 @@ export const METRICS = {
     'Link speed of the available caches in `tm_cachegroup_demand_kbps`.',
     'cachegroup',
   ),
+  tm_cachegroup_traffic_kbps: gauge(
+    'Outgoing traffic of responding REPORTED caches, available or not, with a known limit or link speed.',
+    'cachegroup',
+  ),
+  tm_cachegroup_traffic_limit_kbps: gauge(
+    'Traffic at which the available caches in `tm_cachegroup_traffic_kbps` reach a bandwidth threshold, `maxBandwidth` or their link speed.',
+    'cachegroup',
+  ),
   tm_caches_flapping: gauge(
     `REPORTED caches with ${FLAPPING_CHANGES} or more availability changes in 15 minutes.`,
   ),

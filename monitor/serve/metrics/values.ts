@@ -19,6 +19,9 @@ import type { Identity } from '../identity.ts';
 import { type MarksOf, roundedShare } from '../protection-marks.ts';
 import {
   assignedServices,
+  byLinkSpeed,
+  byLowestLimit,
+  type CachegroupLoad,
   type CachegroupSums,
   cachegroupLoads,
   cachegroupSums,
@@ -141,7 +144,8 @@ export function metricValues(monitor: MonitorState): MetricValues {
     (cache) => cache.monitored.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
     MAX_NAMED_CACHES,
   );
-  const loads = [...cachegroupLoads(monitor.caches, monitor.isAvailable)];
+  const links = cachegroupLoads(monitor.caches, monitor.isAvailable, byLinkSpeed);
+  const limits = cachegroupLoads(monitor.caches, monitor.isAvailable, byLowestLimit);
   return {
     tm_build_info: one(1, {
       version: identity.version,
@@ -175,14 +179,10 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_cachegroup_bandwidth_kbps: perCachegroup(({ kbps }) => kbps),
     tm_cachegroup_bandwidth_capacity_kbps: perCachegroup(({ capacityKbps }) => capacityKbps),
     tm_cachegroup_measured_ratio: perCachegroup(({ measured, polled }) => measured / Math.max(1, polled)),
-    tm_cachegroup_demand_kbps: loads.map(([cachegroup, { demandKbps }]) => ({
-      labels: { cachegroup },
-      value: demandKbps,
-    })),
-    tm_cachegroup_usable_capacity_kbps: loads.map(([cachegroup, { usableKbps }]) => ({
-      labels: { cachegroup },
-      value: usableKbps,
-    })),
+    tm_cachegroup_demand_kbps: loadValues(links, 'demandKbps'),
+    tm_cachegroup_usable_capacity_kbps: loadValues(links, 'usableKbps'),
+    tm_cachegroup_traffic_kbps: loadValues(limits, 'demandKbps'),
+    tm_cachegroup_traffic_limit_kbps: loadValues(limits, 'usableKbps'),
     tm_caches_flapping: one(flapping.count),
     tm_flapping_cache_changes: flapping.named.flatMap((cache) =>
       one(changesOf(cache), { cache: cache.monitored.name, cachegroup: cache.monitored.server.cachegroup }),
@@ -273,6 +273,9 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_traffic_ops_reachable: flag(trafficOps.trafficOpsReachable),
   };
 }
+
+const loadValues = (loads: ReadonlyMap<string, CachegroupLoad>, part: keyof CachegroupLoad): MetricValue[] =>
+  [...loads].map(([cachegroup, load]) => ({ labels: { cachegroup }, value: load[part] }));
 
 /** Never negative, even if the clock is set back. */
 const ageSeconds = (nowMs: number, thenMs: number): number => Math.max(0, nowMs - thenMs) / 1000;

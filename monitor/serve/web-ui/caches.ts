@@ -13,6 +13,7 @@ import type { Since } from '../../peers/combined-states.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import type { CacheValues } from '../../values/cache-values.ts';
 import type { PollerDetails } from '../../values/details-format.ts';
+import { limitKbpsOf } from '../../values/traffic-limit.ts';
 import {
   currentVitals,
   interfaceStatus,
@@ -27,7 +28,7 @@ import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
 import { cacheFilter, tableState } from './cache-filter.ts';
-import { type Limit, limitKbpsOf } from './limits.ts';
+import type { Limit } from './limits.ts';
 
 /** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */
 export const cacheTableFields = [
@@ -190,7 +191,7 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
     source.isUnconfirmed?.(state) ?? false,
     source.peerReasonOf?.(state) ?? null,
     downFamily && state.polls.failing[downFamily],
-    limitKbpsOf(monitored, values.capacityKbps),
+    limitKbpsOf(monitored, values),
   ];
 }
 

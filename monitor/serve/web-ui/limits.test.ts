@@ -15,7 +15,8 @@ import {
   statesOf,
 } from '../../testing/configs.ts';
 import { NO_VALUES } from '../../values/cache-values.ts';
-import { type LimitContext, limitKbpsOf, limitsOf } from './limits.ts';
+import { limitKbpsOf } from '../../values/traffic-limit.ts';
+import { type LimitContext, limitsOf } from './limits.ts';
 
 const T = Date.UTC(2026, 4, 7);
 const name = cacheName('edge');
@@ -169,7 +170,7 @@ describe('the traffic at which a cache of 10 Gbps is taken down', () => {
     it(`is ${expected} with ${rules.join(', ')} and maxBandwidth ${maxBandwidth}`, () => {
       const { configured } = polledCache(rules, limitedTo(maxBandwidth)).states;
       assert.deepEqual(
-        configured.map(({ monitored }) => limitKbpsOf(monitored, 10_000_000)),
+        configured.map(({ monitored }) => limitKbpsOf(monitored, { capacityKbps: 10_000_000 })),
         [expected],
       );
     });

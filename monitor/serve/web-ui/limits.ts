@@ -7,7 +7,6 @@ import type {
 } from '../../../common/traffic-ops/monitoring.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
 import { whyErrorsAreUncounted } from '../../health/error-window.ts';
-import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import {
   checkedStat,
   computedStat,
@@ -82,34 +81,6 @@ export function limitsOf(state: CacheState, context: LimitContext): readonly Lim
   }
   if (status === 'REPORTED') return limits;
   return limits.map((limit) => ({ ...limit, result: 'not-checked', note: `the cache is ${server.status}` }));
-}
-
-/** The statistics that measure traffic or spare bandwidth, with their unit in kbps. */
-const TRAFFIC_UNITS = new Map(Object.entries({ kbps: 1, bandwidth: 1, gbps: 1_000_000 }));
-const SPARE_UNITS = new Map(Object.entries({ availableBandwidthInKbps: 1, availableBandwidthInMbps: 1000 }));
-
-/**
- * Returns the traffic at which a limit takes a cache down, or null if none does. The `maxBandwidth` of several
- * interfaces counts as their sum, so each needs one.
- *
- * @param capacityKbps 0 if it is unknown
- */
-export function limitKbpsOf(
-  { status, computedThresholds, monitoredInterfaces }: MonitoredCache,
-  capacityKbps: number,
-): number | null {
-  if (status !== 'REPORTED' || monitoredInterfaces.length === 0) return null;
-  let kbps = monitoredInterfaces.reduce(
-    (sum, { maxBandwidth }) => sum + (maxBandwidth ?? Number.POSITIVE_INFINITY),
-    0,
-  );
-  for (const { stat, comparator, value } of computedThresholds) {
-    const [trafficUnit, spareUnit] = [TRAFFIC_UNITS.get(stat), SPARE_UNITS.get(stat)];
-    if (trafficUnit && comparator.startsWith('<')) kbps = Math.min(kbps, value * trafficUnit);
-    if (spareUnit && comparator.startsWith('>') && capacityKbps > 0)
-      kbps = Math.min(kbps, capacityKbps - value * spareUnit);
-  }
-  return kbps < Number.POSITIVE_INFINITY ? Math.max(0, Math.round(kbps)) : null;
 }
 
 function compare(kind: Limit['kind'], threshold: Threshold, reading: Reading): Limit {

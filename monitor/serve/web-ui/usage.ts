@@ -1,5 +1,6 @@
 import type { Condition } from '../../ui/cache-types.ts';
 import { type CdnLoad, cdnLoadOf, type MeasuredCache } from '../../ui/page/capacity.ts';
+import { limitKbpsOf } from '../../values/traffic-limit.ts';
 import { shownValues } from '../cache-values.ts';
 import type { Served } from '../served.ts';
 
@@ -7,9 +8,9 @@ import type { Served } from '../served.ts';
 export interface Usage extends CdnLoad {
   /** The traffic of all caches. */
   readonly kbps: number;
-  /** The capacity of all caches. */
+  /** The link speed of all caches. */
   readonly capacityKbps: number;
-  /** The capacity of the caches that routers may use. */
+  /** The link speed of the caches that routers may use. */
   readonly availableCapacityKbps: number;
 }
 
@@ -17,13 +18,21 @@ export function usageOf(served: Served): Usage {
   const sums = { kbps: 0, capacityKbps: 0, availableCapacityKbps: 0 };
   const caches: MeasuredCache[] = [];
   for (const { state, isAvailable } of served.combined.sorted) {
-    const { kbps, capacityKbps } = shownValues(served, state);
+    const values = shownValues(served, state);
+    const { kbps, capacityKbps } = values;
     sums.kbps += kbps ?? 0;
     sums.capacityKbps += capacityKbps;
     if (isAvailable) sums.availableCapacityKbps += capacityKbps;
     const { cachegroup, type, status } = state.monitored.server;
     const condition = conditionOf(isAvailable, status, state.verdict !== null);
-    caches.push({ cachegroup, type, condition, kbps, capacityKbps });
+    caches.push({
+      cachegroup,
+      type,
+      condition,
+      kbps,
+      capacityKbps,
+      limitKbps: limitKbpsOf(state.monitored, values),
+    });
   }
   return { ...sums, ...cdnLoadOf(caches) };
 }

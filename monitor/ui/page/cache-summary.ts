@@ -5,8 +5,9 @@ import { drawLimits } from './cache-limits.ts';
 import { conditionOf, hasWarning, newCache } from './cache-table.ts';
 import { disputeNote, reasonOf, unconfirmedNote } from './cache-texts.ts';
 import { wordsOf } from './caches-view.ts';
+import { useOfCache } from './capacity.ts';
 import { element } from './dom.ts';
-import { bitRate, count, decimal, duration, moment, percent, shareOf } from './format.ts';
+import { bitRate, count, decimal, duration, moment, percent } from './format.ts';
 import { errorPercent, protectionNotes } from './protection.ts';
 import { silenceLinks } from './silence.ts';
 
@@ -22,6 +23,7 @@ export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
     ...newCache(name),
     ...{ status, condition, keptBy, errorShare, typicalErrorShare },
     heldFor: hold?.reason ?? null,
+    limitKbps: row?.limitKbps ?? null,
     own: own?.isAvailable ?? null,
     isDisputed: own !== null && own.isAvailable !== isAvailable,
     reason: own?.reason ?? '',
@@ -53,7 +55,7 @@ export function drawSummary(detail: CacheDetail, row: Cache, nowMs: number) {
       { class: 'now' },
       pair('Load', decimal(detail.loadAverage, 2)),
       pair('Sending', bitRate(detail.kbps)),
-      pair('Use', percent(shareOf(detail.kbps, detail.capacityKbps))),
+      pair('Use', percent(useOfCache({ ...detail, limitKbps: row.limitKbps }))),
       pair('5xx', errorPercent(detail.errorShare)),
       pair('Clients', count(detail.connections)),
     ),

@@ -13,7 +13,8 @@ import type {
   SortKey,
 } from '../types.ts';
 import { reasonOf } from './cache-texts.ts';
-import { shareOf, wordsIn } from './format.ts';
+import { useOfCache } from './capacity.ts';
+import { wordsIn } from './format.ts';
 import { NameSet } from './names.ts';
 import { isOutlier } from './protection.ts';
 import { causeFirst } from './reasons.ts';
@@ -233,7 +234,7 @@ function sortValue(
       return (cache) => texts.get(cache) ?? null;
     }
     case 'use':
-      return ({ kbps, capacityKbps }) => shareOf(kbps, capacityKbps);
+      return useOfCache;
     case 'polledBy':
       return ({ cachegroup }) => pollerOf(cachegroup);
     default:

@@ -2,9 +2,10 @@
 import type { Cache, Condition, Since, SortKey } from '../types.ts';
 import { type CacheTable, hasWarning, sinceOf } from './cache-table.ts';
 import { reasonOf } from './cache-texts.ts';
+import { useOfCache } from './capacity.ts';
 import { byId, element, meter, setAttribute, setMeter, setText } from './dom.ts';
 import { FittedName } from './fitted-name.ts';
-import { bitRate, count, dateAndTime, decimal, interval, lastingText, percent, shareOf } from './format.ts';
+import { bitRate, count, dateAndTime, decimal, interval, lastingText, percent } from './format.ts';
 import { monitorNow } from './monitor-api.ts';
 import { NameSet } from './names.ts';
 import { errorPercent, isOutlier } from './protection.ts';
@@ -44,7 +45,7 @@ const columns: readonly { key: SortKey | ''; name: string; title: string; classN
   {
     key: 'use',
     name: 'Use',
-    title: 'traffic as a share of the speed of its monitored interfaces',
+    title: 'traffic as a share of its lowest limit: a bandwidth threshold, maxBandwidth or the link speed',
     className: 'c-use num',
   },
   {
@@ -175,7 +176,7 @@ export class CachesView {
       setAttribute(reason, 'title', text);
       setText(load, decimal(cache.loadAverage, 2));
       setText(kbps, bitRate(cache.kbps));
-      const share = shareOf(cache.kbps, cache.capacityKbps);
+      const share = useOfCache(cache);
       setMeter(use, share);
       setText(useText, percent(share));
       // A phone has no column for the use, and shows it after the traffic.

@@ -31,11 +31,10 @@ export function remarksOn(load: Load) {
 
 /** Answers "would it survive the loss of its largest cache?". */
 export function survivalText(load: Load) {
-  const { answer, use, limit = 1 } = survivalOf(load);
+  const { answer, use } = survivalOf(load);
   if (answer === 'unknown') return 'Unknown';
   if (use === null) return load.available === 0 ? 'No: none up' : 'No: only 1 up';
-  const why = answer !== 'yes' && use <= 1 && limit < 1 ? `, limit ${percent(limit)}` : '';
-  return `${{ yes: 'Yes', barely: 'Barely', no: 'No' }[answer]}: ${usePercent(use)}${why}`;
+  return `${{ yes: 'Yes', barely: 'Barely', no: 'No' }[answer]}: ${usePercent(use)}`;
 }
 
 interface CapacityTile {

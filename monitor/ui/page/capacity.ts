@@ -11,45 +11,52 @@ export const FULL = 0.9;
 export type MeasuredCache = Pick<Cache, 'cachegroup' | 'type' | 'condition' | 'kbps' | 'capacityKbps'> &
   Partial<Pick<Cache, 'limitKbps'>>;
 
+/** Returns the traffic at which a cache is full: its link speed, or a lower limit. Null if neither is known. */
+export const fullKbpsOf = ({
+  capacityKbps,
+  limitKbps = null,
+}: Pick<MeasuredCache, 'capacityKbps' | 'limitKbps'>) =>
+  capacityKbps > 0 ? Math.min(capacityKbps, limitKbps ?? capacityKbps) : limitKbps;
+
+/** Returns the share of its capacity that a cache uses, which can exceed 1, or null if it is unknown. */
+export function useOfCache(cache: Pick<MeasuredCache, 'kbps' | 'capacityKbps' | 'limitKbps'>) {
+  return cache.kbps === null ? null : useOf({ demandKbps: cache.kbps, usableKbps: fullKbpsOf(cache) ?? 0 });
+}
+
 export interface Load {
   caches: number;
   available: number;
   down: number;
   waiting: number;
-  /** Available or waiting caches whose traffic or speed is unknown. They count in neither part of the use. */
+  /** Available or waiting caches whose traffic or capacity is unknown. They count in neither part of the use. */
   unmeasured: number;
   /** All known traffic, or null if none is known. */
   kbps: number | null;
   /** The traffic that the available caches must carry. It includes what down caches still send. */
   demandKbps: number;
-  /** The capacity of the available caches that are measured. */
+  /** The capacity of the available caches that are measured, each by `fullKbpsOf`. */
   usableKbps: number;
   /** The capacity of the largest of them. */
   largestKbps: number;
-  /** The traffic that these caches can send before their limits take them down, and the most that one can. */
-  limitKbps: number;
-  largestLimitKbps: number;
 }
 
 export function loadOf(caches: readonly MeasuredCache[]): Load {
   const counts = { caches: caches.length, available: 0, down: 0, waiting: 0, unmeasured: 0 };
-  const sums = { demandKbps: 0, usableKbps: 0, largestKbps: 0, limitKbps: 0, largestLimitKbps: 0 };
+  const sums = { demandKbps: 0, usableKbps: 0, largestKbps: 0 };
   const load: Load = { ...counts, ...sums, kbps: null };
-  for (const { condition, kbps, capacityKbps, limitKbps } of caches) {
+  for (const cache of caches) {
+    const [{ condition, kbps }, fullKbps] = [cache, fullKbpsOf(cache)];
     if (kbps !== null) load.kbps = (load.kbps ?? 0) + kbps;
     if (condition === 'out') continue;
     load[condition]++;
-    if (kbps === null || capacityKbps <= 0) {
+    if (kbps === null || fullKbps === null) {
       if (condition !== 'down') load.unmeasured++;
       continue;
     }
     load.demandKbps += kbps;
     if (condition !== 'available') continue;
-    load.usableKbps += capacityKbps;
-    load.largestKbps = Math.max(load.largestKbps, capacityKbps);
-    const mostKbps = Math.min(capacityKbps, limitKbps ?? capacityKbps);
-    load.limitKbps += mostKbps;
-    load.largestLimitKbps = Math.max(load.largestLimitKbps, mostKbps);
+    load.usableKbps += fullKbps;
+    load.largestKbps = Math.max(load.largestKbps, fullKbps);
   }
   return load;
 }
@@ -86,12 +93,10 @@ export const levelOf = (load: Load): UseLevel =>
   hasFailed(load) ? 'bad' : levelOfUse(useOf(load), load.unmeasured > 0);
 
 export interface Survival {
-  /** `barely` means that the other caches would be within a tenth of their link speed or their limits. */
+  /** `barely` means that the other caches would be full. */
   readonly answer: 'yes' | 'barely' | 'no' | 'unknown';
   /** The use that would result, or null if it is unknown or no cache would be left. */
   readonly use: number | null;
-  /** The use at which limits would take the other caches down, or 1 without limits. */
-  readonly limit?: number;
 }
 
 /** Returns whether the other caches could carry the traffic if the largest available one failed. */
@@ -100,8 +105,7 @@ export function survivalOf(load: Load): Survival {
   const usableKbps = load.usableKbps - load.largestKbps;
   const use = useOf({ ...load, usableKbps });
   if (use === null || load.unmeasured > 0) return { answer: 'unknown', use: null };
-  const limit = (load.limitKbps - load.largestLimitKbps) / usableKbps;
-  return { answer: use > limit ? 'no' : use >= FULL * limit ? 'barely' : 'yes', use, limit };
+  return { answer: use > 1 ? 'no' : use >= FULL ? 'barely' : 'yes', use };
 }
 
 const MAX_NAMED = 5;

@@ -1,7 +1,7 @@
 /** Exports tables as CSV files (RFC 4180). */
 import type { Cache, CdnPoint, Change, DeliveryService, GroupMember, MonitorGroup } from '../types.ts';
 import { type Cachegroup, knownCapacity } from './cachegroups.ts';
-import { survivalOf, useOf } from './capacity.ts';
+import { survivalOf, useOf, useOfCache } from './capacity.ts';
 import { element } from './dom.ts';
 import { healthOf, stateOf } from './groups.ts';
 import { monitorNow } from './monitor-api.ts';
@@ -59,6 +59,7 @@ export const cacheColumns = (pollerOf: (cachegroup: string) => string): Columns<
   'kept by': ({ keptBy }) => keptBy,
   'held for': ({ heldFor }) => heldFor,
   'share of 5xx': ({ errorShare }) => errorShare,
+  use: (cache) => csvShare(useOfCache(cache)),
 });
 
 export const serviceColumns: Columns<DeliveryService> = {
@@ -125,4 +126,5 @@ export const trendColumns: Columns<CdnPoint> = {
   'caches down': ({ down }) => down,
   'available capacity (kbps)': ({ availableCapacityKbps }) => availableCapacityKbps,
   'caches not measured': ({ unmeasured }) => unmeasured,
+  'usable capacity (kbps)': ({ usableKbps }) => usableKbps,
 };

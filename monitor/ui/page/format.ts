@@ -45,10 +45,6 @@ export function listOf(first: readonly string[], all: number = first.length) {
 /** The words of a search, in lower case. */
 export const wordsIn = (text: string) => text.toLowerCase().split(/\s+/).filter(Boolean);
 
-/** Returns the share of a capacity from 0 to 1, or null if unknown. */
-export const shareOf = (value: number | null, capacity: number) =>
-  value === null || capacity <= 0 ? null : Math.min(1, Math.max(0, value / capacity));
-
 /** Never rounds up to a threshold of use: 79.6 % is not nearly full yet. */
 export function percent(share: number | null) {
   if (share === null) return '–';

@@ -48,7 +48,7 @@ const lineOf = (points: readonly CdnPoint[], key: 'available' | 'down') =>
 const NEGLIGIBLE_SHARE = 0.1;
 
 /** Leaves out sums that lack more caches than usual, because they would look like a drop. */
-export function measuredLine(points: readonly CdnPoint[], key: 'kbps' | 'availableCapacityKbps') {
+export function measuredLine(points: readonly CdnPoint[], key: 'kbps' | 'usableKbps') {
   const usual =
     points.map(({ unmeasured }) => unmeasured).sort((a, b) => a - b)[(points.length - 1) >> 1] ?? 0;
   const isEverKnown = points.some((point) => point[key] > 0);
@@ -84,7 +84,7 @@ export function showTrends(trend: Trend<CdnPoint> | null, range: TrendRange) {
       ? []
       : [
           chart('Sending', measuredLine(points, 'kbps'), { ...options, format: bitRate }),
-          chart('Available capacity', measuredLine(points, 'availableCapacityKbps'), {
+          chart('Available capacity', measuredLine(points, 'usableKbps'), {
             ...options,
             format: bitRate,
           }),

@@ -140,5 +140,10 @@ function stateOf(name: CacheName, measured: Partial<CacheValues> | null): CacheS
   const health = { isAnswering: kbps !== null, vitals, goodDurationMs: healthMs };
   const polls = { health, connections, capacityKbps: fastestKbps };
   const phase = measured === null ? 'remote' : 'local';
-  return { monitored: { name }, phase, verdict: { isAvailable: true }, polls } as unknown as CacheState;
+  return {
+    monitored: { name, monitoredInterfaces: [] },
+    phase,
+    verdict: { isAvailable: true },
+    polls,
+  } as unknown as CacheState;
 }

@@ -68,7 +68,7 @@ const columns: Readonly<Record<(typeof cacheTableFields)[number], Schema>> = {
   familyFailure: nullable(familyFailure, "Set if this monitor's polls fail over `downFamily`."),
   limitKbps: nullable(
     number(
-      'The traffic at which a bandwidth threshold or `maxBandwidth`, summed over the monitored interfaces, takes the cache down.',
+      'The traffic at which a bandwidth threshold or `maxBandwidth` takes the cache down, if its interfaces keep their shares of the traffic.',
     ),
   ),
 };

@@ -203,15 +203,23 @@ const cacheValues = object({
     'The monitors that measured the values.',
   ),
   columns: about(
-    object({
-      origin: list(integer(), 'Indexes into `origins`.'),
-      loadAverage: sparseColumn,
-      kbps: sparseColumn,
-      connections: sparseColumn,
-      healthMs: list(number(), 'The duration of the last successful health poll.'),
-      capacityKbps: list(number(), 'The speed of the monitored interfaces.'),
-      fastestKbps: list(number(), 'The speed of the fastest interface.'),
-    }),
+    object(
+      {
+        origin: list(integer(), 'Indexes into `origins`.'),
+        loadAverage: sparseColumn,
+        kbps: sparseColumn,
+        connections: sparseColumn,
+        healthMs: list(number(), 'The duration of the last successful health poll.'),
+        capacityKbps: list(number(), 'The speed of the monitored interfaces.'),
+        fastestKbps: list(number(), 'The speed of the fastest interface.'),
+      },
+      {
+        interfaceLimitKbps: list(
+          nullable(number()),
+          'The total traffic at which the first of several interfaces reaches its `maxBandwidth`.',
+        ),
+      },
+    ),
     'Each column has one value per element of `caches`.',
   ),
 });

@@ -176,9 +176,10 @@ export const recentPolls = list(
 export const cdnPointFields = {
   timeMs: timeMs('The time'),
   kbps: number('Outgoing traffic.'),
-  capacityKbps: number(),
-  availableCapacityKbps: number('The capacity of the caches that routers may use.'),
-  unmeasured: integer('Available caches whose traffic or speed is unknown. The sums lack them.'),
+  capacityKbps: number('The link speed of all caches.'),
+  availableCapacityKbps: number('The link speed of the caches that routers may use.'),
+  unmeasured: integer('Available caches whose traffic or capacity is unknown. The sums lack them.'),
   available: integer(),
   down: integer('`REPORTED` caches that were down at any time since the previous point.'),
+  usableKbps: number('The traffic that the caches that routers may use can send within their limits.'),
 };

@@ -28,16 +28,18 @@ import { cdnPointFields, event, firstOf, since } from './shared-schemas.ts';
 
 const usage = object({
   kbps: number('The traffic of the whole CDN.'),
-  capacityKbps: number(),
-  availableCapacityKbps: number('The capacity of the caches that routers may use.'),
+  capacityKbps: number('The link speed of all caches.'),
+  availableCapacityKbps: number('The link speed of the caches that routers may use.'),
   demandKbps: number(
     'The traffic that the available caches must carry, including what down caches still send.',
   ),
-  usableKbps: number('The capacity of the measured, available caches. The use is `demandKbps / usableKbps`.'),
-  unmeasured: integer('Caches whose traffic or speed is unknown. They count in neither part of the use.'),
+  usableKbps: number(
+    'The capacity of the measured, available caches: for each its `limitKbps`, and at most its link speed. The use is `demandKbps / usableKbps`.',
+  ),
+  unmeasured: integer('Caches whose traffic or capacity is unknown. They count in neither part of the use.'),
   hasNoEdge: boolean('True if the CDN has edge caches and none is available.'),
   full: firstOf(
-    object({ name: string(), use: number('1 means full.') }),
+    object({ name: string(), use: number('At 1, the caches reach their limits.') }),
     'The cachegroups that are at least nearly full, the fullest first.',
   ),
   failed: firstOf(string(), 'The cachegroups in which failures have left no cache.'),
