@@ -8,8 +8,8 @@ export interface Log {
 
 export type Level = keyof Log;
 
-/** Control characters, and others that some log readers treat as line breaks. */
-const BREAKS = /[\p{Cc}\u2028\u2029]/gu;
+/** Control characters, those that reverse the text, and those that some log readers treat as line breaks. */
+const BREAKS = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 

@@ -15,6 +15,7 @@ import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import { Links } from './links/links.ts';
 import type { MonitorLogs } from './log/logs.ts';
+import { MonitorNews } from './monitor-news.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
@@ -68,6 +69,10 @@ export class Monitoring {
   readonly protectionLoop: ProtectionLoop;
   readonly history = new CdnHistory();
   readonly causes: CauseRecorder;
+  readonly news = new MonitorNews(
+    () => this.self,
+    () => this.causes.starts,
+  );
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
   readonly extraPolls: ExtraPolls;
@@ -125,6 +130,7 @@ export class Monitoring {
         // In distributed mode, reports have the start and the version.
         if (this.distributed === null) this.causes.starts.receiveEtag(peer, etag, timeMs);
       },
+      onNews: this.news.read,
       onFault,
     });
     this.combined = new CombinedStates({
@@ -153,6 +159,7 @@ export class Monitoring {
           sendPoll: (poll, done) => this.extraPolls.send(poll, done),
           checksOf: (cache) => this.extraPolls.checksOf(cache),
           pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
+          onNews: this.news.read,
           onAssignment: () => this.#applyAgain(),
           onStatuses: () => this.#applyAgain(),
           onProgress: () => this.#gate.update(),
@@ -262,6 +269,19 @@ export class Monitoring {
     if (this.distributed !== null) this.stalls.start();
     await this.protectionLoop.start();
     await this.distributed?.start();
+  }
+
+  /** Adds an event to the timeline, unless the clean stop of a peer or of a whole group is there already. */
+  recordEvent(event: AvailabilityEvent): void {
+    const { type, name, isAvailable, timeMs } = event;
+    const wasStopped = (monitor: { name: string }): boolean =>
+      this.causes.starts.wasStopped(monitor.name, timeMs);
+    if (!isAvailable && type === 'PEER' && wasStopped({ name })) return;
+    if (!isAvailable && type === 'DISTRIBUTED_PEER') {
+      const { members = [] } = this.groupsView(timeMs).view.groups.find((group) => group.name === name) ?? {};
+      if (members.length > 0 && members.every(wasStopped)) return;
+    }
+    this.history.recordEvent(event);
   }
 
   /** Adds this monitor's shutdown to the timeline. Call it before the drain. */

@@ -1,9 +1,10 @@
 import { stackOf } from '../common/log.ts';
+import { monotonicNow } from '../common/time.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import type { GateScope } from './health/readiness-gate.ts';
 import type { SitePem } from './links/certificate.ts';
 import type { MonitorLogs } from './log/logs.ts';
-import type { ChangeNotifications } from './serve/change-notifications.ts';
+import { type ChangeNotifications, NEWS_MS } from './serve/change-notifications.ts';
 import { SiteListener } from './serve/distributed/site-listener.ts';
 import type { EventStream } from './serve/events.ts';
 import { HistoryService, type HistoryServiceOptions } from './serve/history/history-service.ts';
@@ -27,6 +28,8 @@ export interface ServingOptions extends Pick<HistoryServiceOptions, 'links' | 'i
   readonly events: EventStream;
   readonly notifications: ChangeNotifications;
   readonly siteNotifications: ChangeNotifications;
+  /** Returns the `MonitorNews`, or null if there is none. */
+  readonly news: () => string | null;
   readonly counters: Parameters<typeof monitorState>[1];
   readonly logs: MonitorLogs;
   /** Undefined without the key `site`. */
@@ -45,7 +48,10 @@ export class Serving {
   readonly #listeners: Listeners;
   readonly #certificates: CertificateWatch;
   readonly #history: HistoryService;
-  readonly #requestCounters = new RequestCounters();
+  readonly #requestCounters = new RequestCounters((address) =>
+    this.#options.served.routers.asked(address, monotonicNow()),
+  );
+  readonly #newsTimer = setInterval(() => this.sendNews(), NEWS_MS).unref();
   #pages: StaticPages = new Map();
   #site: SiteListener | null = null;
 
@@ -111,7 +117,15 @@ export class Serving {
     this.#statsd.apply(monitor);
   }
 
+  /** Sends the `MonitorNews` to the monitors that listen. */
+  sendNews(): void {
+    const { news, notifications, siteNotifications } = this.#options;
+    const line = news();
+    if (line !== null) for (const listeners of [notifications, siteNotifications]) listeners.sendNews(line);
+  }
+
   async stop(): Promise<void> {
+    clearInterval(this.#newsTimer);
     this.#options.events.close();
     this.#options.notifications.close();
     this.#options.siteNotifications.close();

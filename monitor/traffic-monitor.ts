@@ -122,6 +122,7 @@ export class TrafficMonitor {
       events: this.#eventStream,
       notifications,
       siteNotifications,
+      news: () => this.monitoring.news.write(),
       counters: this.monitoring.polling.counters,
       logs,
       gateClosedReason: (scope) => this.monitoring.gateClosedReason(scope),
@@ -174,6 +175,7 @@ export class TrafficMonitor {
   async stop(drainMs: number): Promise<void> {
     this.#isDraining = true;
     this.monitoring.recordStop();
+    this.#serving.sendNews();
     this.monitoring.distributed?.sources.reportNow();
     await new Promise((resolve) => setTimeout(resolve, drainMs));
     await this.#serving.stop();
@@ -236,6 +238,8 @@ export class TrafficMonitor {
       statistics,
       events: this.#events,
       cdnHistory: monitoring.history,
+      routers: monitoring.news.routers,
+      starts: monitoring.causes.starts,
       settings: () => this.#settings,
       snapshot: () => monitoring.applied?.snapshot ?? null,
       trafficOps: () => feed.status,
@@ -253,7 +257,7 @@ export class TrafficMonitor {
 
   #publish(event: AvailabilityEvent): void {
     this.#eventStream.publish(this.#events.add(event));
-    this.monitoring.history.recordEvent(event);
+    this.monitoring.recordEvent(event);
     if (this.#logs.eventEnabled) this.#logs.event(this.#logs.lines.event(event));
   }
 

@@ -29,7 +29,7 @@ it('the only group stays not ready while it reaches no cache, and never reports 
   for (const { folder } of fleet.monitors) {
     const { status, text } = await folder.get('/readyz');
     assert.equal(status, 503);
-    assert.match(text, /none has answered it since the start/);
+    assert.match(text, /no cache has answered since the start/);
   }
   for (const { name } of caches) await cdn.farm.update(name, { behaviour: { kind: 'healthy' } });
   await fleet.untilOpen();

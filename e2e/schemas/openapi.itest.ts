@@ -26,7 +26,7 @@ const document: OpenApiDocument = JSON.parse(readProjectFile(API_DESCRIPTION_FIL
 /** The parts of the description that would take long to bring about, or appear only for a moment. */
 const NOT_PROVOKED: readonly RegExp[] = [
   // Overload.
-  /^\/(metrics|api\/(monitor-groups|openapi.json|overview|delivery-services|incidents|changes|trends|events)) 503$/,
+  /^\/(metrics|api\/(monitor-groups|openapi.json|overview|delivery-services|incidents|changes|trends|outages|events)) 503$/,
   /^\/api\/(caches?|cache-(index|history)|verdict-news|group-statistics.*|history) 503$/,
   /\.busyAgeMs$/,
   // Always empty, or not part of a response.
@@ -45,6 +45,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /\.(failingAgeMs|certificate.problem)$/,
   // Findings of such faults, and of full or trickling caches.
   /\.findings\.(overloadedOn|needs|hold.errors|isTooSlow|isLastState)/,
+  // Faults that e2e/ui/on-call.itest.ts causes: all polls fail, and a monitor stops.
+  /\.(failedPolls|unknownSeconds|isStopped)$/,
   // It appears half a minute after a site is lost.
   /^VerdictSource.unknown$/,
   // A full history, or one from another monitor.

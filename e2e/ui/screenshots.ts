@@ -86,6 +86,12 @@ async function main(): Promise<void> {
       await sleep(TRENDS.stepMs);
     }
     await capture(browser, url, { name: 'trends', hash: '#trends', screen: wide, ready: '.chart' });
+    await capture(browser, url, {
+      name: 'outages',
+      hash: '#outages',
+      screen: wide,
+      ready: '#outages-rows tr',
+    });
     await demo.ask('kill');
     await capture(browser, url, {
       name: 'groups',

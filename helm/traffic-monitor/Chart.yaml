@@ -35,14 +35,14 @@ annotations:
         replicas: 3
   artifacthub.io/changes: |
     - kind: added
-      description: Sites, which let several clusters share a CDN over mutual TLS
+      description: A CDN file instead of Traffic Ops, and routes for DNS servers and Prometheus's service discovery
     - kind: added
-      description: The strategy nearest, which assigns each cachegroup to its nearest group
+      description: A group takes over a cachegroup whose owner has lost the path to it
     - kind: added
-      description: The conditions Ready, Reconciling and Stalled, and wait.enabled, which fails a stuck upgrade
+      description: Rollouts stop when new monitors reach less than the old ones, and snapshots are tried before use
     - kind: added
-      description: Login to Traffic Ops with a client certificate, and logs as JSON lines
-    - kind: added
-      description: Alerts for sites, protections, stuck rollouts and cachegroups without a backup group
+      description: The web UI ranks outages, shows whether routers ask, and records times without verdicts
     - kind: changed
-      description: An uninstall deletes the groups after the operator; see UPGRADE.md for all upgrade steps
+      description: The capacity alerts use each cache's lowest limit; see UPGRADE.md for all upgrade steps
+    - kind: fixed
+      description: Polls no longer ask Traffic Server for gzip where that can crash it

@@ -87,6 +87,7 @@ export class DistributedMode {
       onAnswer: (name, caches, timeMs) => {
         if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
       },
+      onNews: options.onNews,
       onProgress: options.onProgress,
     });
     const news: GroupNews = {

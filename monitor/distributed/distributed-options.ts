@@ -6,6 +6,7 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import type { Links } from '../links/links.ts';
 import type { MonitorLogs } from '../log/logs.ts';
 import type { PeerStates } from '../peers/peer-states.ts';
+import type { OnNews } from '../poll/change-listener.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { ValuesExchangeOptions } from '../values/values-exchange.ts';
 import type { CertificateFiles } from './sites/certificate-files.ts';
@@ -23,6 +24,7 @@ export interface DistributedOptions
   /** Null or absent without the key `site`. */
   readonly siteFiles?: Pick<CertificateFiles, 'current'> | null | undefined;
   readonly logs: MonitorLogs;
+  readonly onNews?: OnNews;
   readonly states: CacheStates;
   readonly statistics: Statistics;
   /** The other members of this monitor's group, with their last answers. */

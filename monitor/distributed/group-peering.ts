@@ -19,7 +19,7 @@ import {
   sinceAfter,
 } from '../peers/peer-states.ts';
 import { parsePeerPoll } from '../pipeline/parse-peer-poll.ts';
-import { changeListeners } from '../poll/change-listener.ts';
+import { changeListeners, type OnNews } from '../poll/change-listener.ts';
 import { fetchFailure } from '../poll/fetch-failure.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { GroupPoller, type GroupResult } from './group-poller.ts';
@@ -49,6 +49,7 @@ export interface GroupPeeringOptions {
   readonly onEvent: (event: AvailabilityEvent) => void;
   /** Called with the caches whose state a group knows from its own polls. */
   readonly onAnswer: (group: GroupName, caches: Iterable<CacheName>, timeMs: number) => void;
+  readonly onNews?: OnNews | undefined;
   /** Called when `waitingReason` has changed. */
   readonly onProgress?: () => void;
   /** Called with internal errors. */
@@ -99,7 +100,11 @@ export class GroupPeering {
       ...(options.isDeveloperMonitor === true
         ? {}
         : {
-            listen: changeListeners(options.userAgent, (url) => options.links.client.listenerFor(url)),
+            listen: changeListeners(
+              options.userAgent,
+              (url) => options.links.client.listenerFor(url),
+              options.onNews,
+            ),
             fetchReport: (...request) => this.#fetchReport(...request).catch((error) => this.#fault(error)),
           }),
       onResult: (result) => {

@@ -20,7 +20,13 @@ describe('the availability of a cache', () => {
     tm.sees(3590, 'down');
     tm.sees(3680, 'up');
     tm.until(10_000);
-    assert.deepEqual(tm.past().availability.day, { share: 0.99, outages: 2, downMs: 1e5, watchedMs: 1e7 });
+    assert.deepEqual(tm.past().availability.day, {
+      share: 0.99,
+      outages: 2,
+      downMs: 1e5,
+      watchedMs: 1e7,
+      unknownMs: 0,
+    });
     assert.deepEqual(
       tm.past().week.points.map(({ isAvailable, kbps, loadAverage }) => [isAvailable, kbps, loadAverage]),
       [false, false, true].map((isAvailable) => [isAvailable, 1000, 0.5]),
@@ -51,7 +57,7 @@ describe('the availability of a cache', () => {
   it('is unknown for a cache that was never observed', () =>
     assert.partialDeepStrictEqual(watcher('tm-1').past().availability.day, { share: null, outages: 0 }));
 
-  it('leaves out the time in which no monitor polls it, without counting its outage again', () => {
+  it('is unknown while no monitor polls it, without counting its outage again', () => {
     const { history, combined, sees, past } = watched();
     sees(10, 'down');
     for (const [second, values] of [
@@ -62,6 +68,20 @@ describe('the availability of a cache', () => {
       history.recordUptime(combined, () => values, START_MS + second * 1000);
     const counted = history.hours.availability('edge-1', DAY_MS, START_MS + 70_000);
     assert.deepEqual([counted.watchedMs, counted.outages, past().availability.day.outages], [30_000, 1, 1]);
+    assert.equal(counted.unknownMs, 40_000);
+  });
+
+  it('stays unknown after a restart, until another monitor has known it', () => {
+    const [tm, other, next] = [watched(), watched(), watcher('tm-1', 300)];
+    tm.until(100);
+    tm.history.pause();
+    tm.history.recordUptime(tm.combined, () => null, tm.nowMs());
+    tm.open(170);
+    for (const one of [tm, other]) one.until(300);
+    next.inherit(tm.lines(), true);
+    assert.partialDeepStrictEqual(next.past().availability.day, { watchedMs: 230_000, unknownMs: 70_000 });
+    next.inherit(other.lines());
+    assert.partialDeepStrictEqual(next.past().availability.day, { watchedMs: 300_000, unknownMs: 0 });
   });
 
   it('leaves out maintenance, and the time in which the monitor was cut off', () => {
@@ -72,7 +92,13 @@ describe('the availability of a cache', () => {
     tm.until(300);
     tm.apply([cacheServer('edge-1', { status: 'ADMIN_DOWN' })], tm.nowMs());
     tm.until(400);
-    assert.deepEqual(tm.past().availability.day, { share: 1, outages: 0, downMs: 0, watchedMs: 200_000 });
+    assert.deepEqual(tm.past().availability.day, {
+      share: 1,
+      outages: 0,
+      downMs: 0,
+      watchedMs: 200_000,
+      unknownMs: 0,
+    });
   });
 });
 

@@ -9,8 +9,8 @@ import {
   sharedNames,
   valuesAt,
 } from './cache-columns.ts';
-import { perStep, type Scale, withNewest } from './series.ts';
-import { WEEK_MS } from './watched-time.ts';
+import { merged, perStep, recent, type Scale, withNewest } from './series.ts';
+import { MAX_STEP_MS, type Period, WEEK_MS } from './watched-time.ts';
 
 export const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
@@ -18,8 +18,8 @@ export const DAY_MS = 24 * HOUR_MS;
 /** A week ends in the middle of an hour, so it touches one more. */
 const SCALE: Scale = { spanMs: WEEK_MS + HOUR_MS, stepMs: HOUR_MS };
 
-/** All caches are observed more often than this. A longer pause means that the clock jumped. */
-const MAX_STEP_MS = 120_000;
+/** Two monitors count the same time with this much difference. */
+const ROUNDING_MS = 2000;
 
 /** The availability of a cache in a period. Time in which it was out of service, or not watched, is left out. */
 export interface Availability {
@@ -28,6 +28,8 @@ export interface Availability {
   readonly outages: number;
   readonly downMs: number;
   readonly watchedMs: number;
+  /** The time in which it was in service, but no running monitor had a verdict. It may have been down. */
+  readonly unknownMs: number;
 }
 
 /** All caches in the hour that starts at `timeMs`, in 10 bytes each. Traffic and load are the peaks. */
@@ -36,24 +38,30 @@ export interface Hour extends CacheColumns {
   readonly downSeconds: Uint16Array;
   /** The outages that began in this hour. */
   readonly outages: Uint16Array;
+  /** Absent if all are 0. */
+  readonly unknownSeconds?: Uint16Array;
 }
 
 /** `out` counts neither for nor against a cache. */
-export type Uptime = 'up' | 'down' | 'out';
+export type Uptime = 'up' | 'down' | 'out' | 'unknown';
 
 interface Counts extends CacheValues {
   readonly upMs: number;
   readonly downMs: number;
+  readonly unknownMs: number;
   readonly outages: number;
 }
 
 /** One cache in the current hour. */
 class Tally implements Counts {
   state: Uptime | null = null;
+  /** The last state that was not `unknown`. */
+  known: Uptime | null = null;
   /** The time up to which it is counted, or null during a pause. */
   countedMs: number | null = null;
   upMs = 0;
   downMs = 0;
+  unknownMs = 0;
   outages = 0;
   kbps: number | null = null;
   loadAverage: number | null = null;
@@ -62,7 +70,26 @@ class Tally implements Counts {
     const elapsedMs = Math.max(0, Math.min(MAX_STEP_MS, timeMs - (this.countedMs ?? timeMs)));
     if (this.state === 'up') this.upMs += elapsedMs;
     else if (this.state === 'down') this.downMs += elapsedMs;
+    else if (this.state === 'unknown') this.unknownMs += elapsedMs;
     this.countedMs = timeMs;
+  }
+
+  /** Adds the counts of another time in the same hour. */
+  add(counts: Counts): void {
+    for (const key of ['upMs', 'downMs', 'unknownMs', 'outages'] as const) this[key] += counts[key];
+    this.raise(counts);
+  }
+
+  /** Takes what another monitor has counted in the same time. What it knows is no longer unknown. */
+  complete(counts: Counts, isOutagePending: boolean): void {
+    const totalMs = Math.max(
+      ...[this, counts].map(({ upMs, downMs, unknownMs }) => upMs + downMs + unknownMs),
+    );
+    for (const key of ['upMs', 'downMs'] as const) this[key] = Math.max(this[key], counts[key]);
+    const unknownMs = totalMs - this.upMs - this.downMs;
+    this.unknownMs = unknownMs < ROUNDING_MS ? 0 : unknownMs;
+    this.outages = Math.max(this.outages, counts.outages - Number(isOutagePending));
+    this.raise(counts);
   }
 
   raise({ kbps, loadAverage }: CacheValues): void {
@@ -71,7 +98,7 @@ class Tally implements Counts {
   }
 }
 
-const NOTHING: Counts = { upMs: 0, downMs: 0, outages: 0, kbps: null, loadAverage: null };
+const NOTHING: Counts = { upMs: 0, downMs: 0, unknownMs: 0, outages: 0, kbps: null, loadAverage: null };
 
 /** Counts the uptime and the outages of each cache, hour by hour, so that flapping takes no more memory. */
 export class CacheHours {
@@ -85,11 +112,12 @@ export class CacheHours {
   /** Records the state of a cache. Call it at each change, and regularly with its measurements. */
   observe(name: string, state: Uptime, timeMs: number, values?: CacheValues): void {
     // Monitors inherit each other's hours, so all must count an outage in the same one.
-    if (timeMs >= (this.#hourMs ?? timeMs) + HOUR_MS) this.#startHour(hourOf(timeMs));
+    this.#catchUp(timeMs);
     const tally = this.#tallyOf(name);
     tally.count(timeMs);
-    if (state === 'down' && tally.state !== 'down' && tally.state !== null) tally.outages++;
+    if (state === 'down' && tally.known !== 'down' && tally.known !== null) tally.outages++;
     tally.state = state;
+    if (state !== 'unknown') tally.known = state;
     if (values !== undefined) tally.raise(values);
   }
 
@@ -109,7 +137,16 @@ export class CacheHours {
     this.#advancedMs = hourMs;
   }
 
-  /** Returns all hours including the current one, oldest first. */
+  /** Returns the time from the earliest hour to the latest, or null if there is none. */
+  get span(): Period | null {
+    const starts = [
+      ...this.#past.map(({ timeMs }) => timeMs),
+      ...(this.#hourMs === null ? [] : [this.#hourMs]),
+    ];
+    return starts.length === 0 ? null : [Math.min(...starts), Math.max(...starts) + HOUR_MS];
+  }
+
+  /** Returns all hours in the order in which they were recorded, including the current one. */
   hours(nowMs: number): readonly Hour[] {
     this.#countUntil(nowMs);
     return this.#hourMs === null ? this.#past : [...this.#past, this.#current(this.#hourMs)];
@@ -118,40 +155,61 @@ export class CacheHours {
   /**
    * Takes each hour from the history that covers more of it.
    *
-   * @param justFailed the caches whose latest outage is so new that this monitor may be about to count it
+   * @param justFailed the caches whose latest outage is so new that this monitor may be about to count it. Null
+   * if the hours are of an earlier run, which has counted other times than this one.
    */
-  *inherit(hours: readonly Hour[], nowMs: number, justFailed: ReadonlySet<string> = new Set()): Work {
+  *inherit(hours: readonly Hour[], nowMs: number, justFailed: ReadonlySet<string> | null = new Set()): Work {
     const seconds = new Map<Hour, number>();
     const secondsOf = (hour: Hour): number =>
       getOrCreate(seconds, hour, () => sum(hour.upSeconds) + sum(hour.downSeconds));
     for (const hour of [...hours, ...this.#past]) yield void secondsOf(hour);
     this.#hourMs ??= hourOf(nowMs);
+    this.#catchUp(nowMs);
     const currentMs = this.#hourMs;
-    this.#past = perStep([...this.#past, ...hours], SCALE, currentMs - 1, (own, other) =>
+    const others = hours.filter(({ timeMs }) => timeMs !== currentMs);
+    this.#past = perStep(merged(this.#past, others), SCALE, (own, other) =>
       secondsOf(other) > secondsOf(own) ? other : own,
     );
     this.#countUntil(nowMs);
     const current = hours.find(({ timeMs }) => timeMs === currentMs);
     current?.names.forEach((name, at) => {
       const [tally, counts] = [this.#tallyOf(name), countsAt(current, at)];
-      for (const key of ['upMs', 'downMs'] as const) tally[key] = Math.max(tally[key], counts[key]);
-      const pending = tally.state === 'up' && justFailed.has(name) ? 1 : 0;
-      tally.outages = Math.max(tally.outages, counts.outages - pending);
-      tally.raise(counts);
+      if (justFailed === null) tally.add(counts);
+      else tally.complete(counts, tally.state === 'up' && justFailed.has(name));
     });
   }
 
   /** Returns the availability in all hours that the last `spanMs` touch. */
   availability(name: string, spanMs: number, nowMs: number): Availability {
-    let [upMs, downMs, outages] = [0, 0, 0];
+    let [upMs, downMs, unknownMs, outages] = [0, 0, 0, 0];
     for (const hour of this.#hoursOf(name, spanMs, nowMs)) {
       upMs += hour.upMs;
       downMs += hour.downMs;
+      unknownMs += hour.unknownMs;
       // An outage that began before the period counts too.
       outages += outages === 0 && hour.downMs > 0 ? Math.max(1, hour.outages) : hour.outages;
     }
     const watchedMs = upMs + downMs;
-    return { share: watchedMs === 0 ? null : upMs / watchedMs, outages, downMs, watchedMs };
+    return { share: watchedMs === 0 ? null : upMs / watchedMs, outages, downMs, watchedMs, unknownMs };
+  }
+
+  /** Sums up the downtime, and the outages that began, of each cache that was down in the last `spanMs`. */
+  failures(spanMs: number, nowMs: number): ReadonlyMap<string, Pick<Counts, 'outages' | 'downMs'>> {
+    const totals = new Map<string, { outages: number; downMs: number }>();
+    const add = (name: string, outages: number, downMs: number): void => {
+      if (outages + downMs === 0) return;
+      const total = getOrCreate(totals, name, () => ({ outages: 0, downMs: 0 }));
+      total.outages += outages;
+      total.downMs += downMs;
+    };
+    // Most hours share their names, so their columns are added without looking any name up.
+    for (const [names, hours] of Map.groupBy(touched(this.#past, spanMs, nowMs), (hour) => hour.names)) {
+      const [outages, seconds] = [columnSums(hours, 'outages'), columnSums(hours, 'downSeconds')];
+      for (const [at, name] of names.entries()) add(name, outages[at] ?? 0, 1000 * (seconds[at] ?? 0));
+    }
+    this.#countUntil(nowMs);
+    for (const [name, { outages, downMs }] of this.#tallies) add(name, outages, downMs);
+    return totals;
   }
 
   /** Returns a point at the end of each hour of the week in which the cache was watched. */
@@ -170,19 +228,29 @@ export class CacheHours {
     // A request counts up to now on a copy.
     const current = Object.assign(new Tally(), this.#tallies.get(name));
     current.count(nowMs);
-    return [
+    const hours = [
       ...this.#past.map((hour) => ({ timeMs: hour.timeMs, ...countsAt(hour, indexOf(hour.names, name)) })),
       { timeMs: this.#hourMs ?? nowMs, ...current },
-    ].filter(({ timeMs }) => timeMs + HOUR_MS > nowMs - spanMs && timeMs <= nowMs);
+    ];
+    return touched(hours, spanMs, nowMs);
   }
 
+  #catchUp(nowMs: number): void {
+    if (nowMs >= (this.#hourMs ?? nowMs) + HOUR_MS) this.#startHour(hourOf(nowMs));
+  }
+
+  /** After a jump of the clock, the hour may have been counted before. It then goes on from there. */
   #startHour(hourMs: number): void {
+    const counted = this.#past.find(({ timeMs }) => timeMs === hourMs);
     if (this.#hourMs !== null) {
       this.#countUntil(Math.min(hourMs, this.#hourMs + HOUR_MS));
-      this.#past = withNewest(this.#past, this.#current(this.#hourMs), SCALE);
+      const others = this.#past.filter((hour) => hour !== counted);
+      this.#past = withNewest(others, this.#current(this.#hourMs), SCALE);
       for (const tally of this.#tallies.values()) Object.assign(tally, NOTHING);
     }
     this.#hourMs = hourMs;
+    if (counted === undefined) return;
+    for (const [at, name] of counted.names.entries()) this.#tallyOf(name).add(countsAt(counted, at));
   }
 
   #countUntil(nowMs: number): void {
@@ -198,25 +266,43 @@ export class CacheHours {
     const column = (): Uint16Array => new Uint16Array(names.length);
     const counts = { upSeconds: column(), downSeconds: column(), outages: column() };
     const hour = { timeMs, names, ...counts, kbps: column(), loads: column() };
+    const unknownSeconds = column();
     names.forEach((name, at) => {
       const tally = this.#tallies.get(name) ?? NOTHING;
       hour.upSeconds[at] = Math.round(tally.upMs / 1000);
       // Even the shortest outage must remain visible.
       hour.downSeconds[at] = Math.ceil(tally.downMs / 1000);
       hour.outages[at] = tally.outages;
+      unknownSeconds[at] = Math.round(tally.unknownMs / 1000);
       setValues(hour, at, tally);
     });
-    return hour;
+    return unknownSeconds.some(Boolean) ? { ...hour, unknownSeconds } : hour;
   }
 }
 
 const hourOf = (timeMs: number): number => Math.floor(timeMs / HOUR_MS) * HOUR_MS;
+
+/** Returns the hours that the last `spanMs` touch, oldest first. */
+const touched = <Item extends { readonly timeMs: number }>(
+  hours: readonly Item[],
+  spanMs: number,
+  nowMs: number,
+) => recent(hours, { spanMs: spanMs + HOUR_MS }, nowMs);
+
+/** The hours must have the same names. */
+function columnSums(hours: readonly Hour[], column: 'outages' | 'downSeconds'): Uint32Array {
+  const sums = new Uint32Array(hours[0]?.names.length ?? 0);
+  for (const { [column]: values } of hours)
+    for (let at = 0; at < sums.length; at++) sums[at] = (sums[at] ?? 0) + (values[at] ?? 0);
+  return sums;
+}
 
 const sum = (values: Uint16Array): number => values.reduce((total, value) => total + value, 0);
 
 const countsAt = (hour: Hour, at: number): Counts => ({
   upMs: 1000 * (hour.upSeconds[at] ?? 0),
   downMs: 1000 * (hour.downSeconds[at] ?? 0),
+  unknownMs: 1000 * (hour.unknownSeconds?.[at] ?? 0),
   outages: hour.outages[at] ?? 0,
   ...valuesAt(hour, at),
 });

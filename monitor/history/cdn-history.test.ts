@@ -61,7 +61,7 @@ describe('the changes of a cache', () => {
     states.setPolledElsewhere(new Set([EDGE]));
     const texts = [
       'down from emea, up from amer: gone',
-      'available; last known state, no answer from amer',
+      'available; last known state, the cache does not answer amer',
       'available',
     ];
     for (const [receivedMs, text] of texts.entries()) {
@@ -149,11 +149,11 @@ describe('trends', () => {
       trends.points.map(({ available, down }) => `${available}/${down}`),
       ['1/0', '0/1', '1/0'],
     );
-    assert.deepEqual(trends.ofCache(EDGE).slice(0, 2), [
+    assert.deepEqual(trends.ofCache(EDGE, 30).slice(0, 2), [
       { timeMs: 10, isAvailable: true, kbps: 8000, loadAverage: 0.25 },
       { timeMs: 20, isAvailable: false, kbps: null, loadAverage: null },
     ]);
-    assert.deepEqual([trends.ofCache('edge-2'), trends.ofCache('nobody')], [[], []]);
+    assert.deepEqual([trends.ofCache('edge-2', 30), trends.ofCache('nobody', 30)], [[], []]);
   });
 
   it('follow a cache when others are added before it', () => {
@@ -162,7 +162,7 @@ describe('trends', () => {
     apply([cacheServer('a-new-one'), cacheServer('edge-1')]);
     sample(20, 1);
     assert.deepEqual(
-      trends.ofCache(EDGE).map(({ kbps }) => kbps),
+      trends.ofCache(EDGE, 30).map(({ kbps }) => kbps),
       [8000, 1],
     );
   });
@@ -171,7 +171,7 @@ describe('trends', () => {
     const { trends, sample } = sampled();
     for (const [at, kbps] of [0, 999, 999.6, 12_345, 99_960_000].entries()) sample(10 + at, kbps);
     assert.deepEqual(
-      trends.ofCache(EDGE).map(({ kbps }) => kbps),
+      trends.ofCache(EDGE, 30).map(({ kbps }) => kbps),
       [0, 999, 1000, 12_300, 100_000_000],
     );
   });
@@ -183,13 +183,14 @@ describe('trends', () => {
     );
   });
 
-  it('keep six hours, and stay in order if the clock is set back', () => {
+  it('keep six hours, and lose none if the clock is set back', () => {
     const { trends, sample } = sampled();
     for (let timeMs = 0; timeMs <= 2 * TREND_SPAN_MS; timeMs += CDN_STEP_MS) sample(timeMs);
     assert.equal(trends.points[0]?.timeMs, TREND_SPAN_MS + CDN_STEP_MS);
-    assert.equal(trends.ofCache(EDGE).length, 180);
-    sample(TREND_SPAN_MS + CDN_STEP_MS + 1);
-    assert.equal(trends.points.length, 2);
+    assert.equal(trends.ofCache(EDGE, 2 * TREND_SPAN_MS).length, 180);
+    sample(0);
+    const shownAt = (nowMs: number) => trends.ofCdn('6h', nowMs).points.length;
+    assert.deepEqual([shownAt(0), shownAt(2 * TREND_SPAN_MS)], [1, 1439]);
   });
 
   it('keep the worst moment of every five minutes for a week', () => {
@@ -205,9 +206,10 @@ describe('trends', () => {
     sample(30, 0);
     recordGood(states, EDGE, 31);
     for (const timeMs of [40, 50, WEEK_STEP_MS]) sample(timeMs, 200);
-    const shown = () => trends.weekPoints.map(({ kbps, down }) => `${kbps} kbps, ${down} down`);
+    const shown = (nowMs = WEEK_STEP_MS) =>
+      trends.ofCdn('7d', nowMs).points.map(({ kbps, down }) => `${kbps} kbps, ${down} down`);
     assert.deepEqual(shown(), ['8500 kbps, 1 down', '200 kbps, 0 down']);
     sample(WEEK_MS + 50, 300);
-    assert.deepEqual(shown(), ['200 kbps, 0 down', '300 kbps, 0 down']);
+    assert.deepEqual(shown(WEEK_MS + 50), ['200 kbps, 0 down', '300 kbps, 0 down']);
   });
 });

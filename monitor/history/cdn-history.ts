@@ -9,13 +9,13 @@ import type { CombinedCache } from '../peers/combined-states.ts';
 import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
 import { type Availability, CacheHours, DAY_MS, HOUR_MS, type Hour, type Uptime } from './availability.ts';
 import type { CachePoint, CacheValues } from './cache-columns.ts';
-import { type Change, type ChangeKind, isDispute } from './change.ts';
+import { type Change, type ChangeKind, isDispute, isOutage } from './change.ts';
 import { ChangeLog, type LogData } from './change-log.ts';
 import { findChanges, NO_FILTER } from './incidents.ts';
 import { InheritedStates, type KnownState } from './inherited-states.ts';
 import { stateOf } from './merge-changes.ts';
 import { type TrendData, Trends } from './trends.ts';
-import { type Period, WatchedTime, WEEK_MS } from './watched-time.ts';
+import { MAX_STEP_MS, type Period, WatchedTime, WEEK_MS, within } from './watched-time.ts';
 
 /** The delivery services as published to routers. */
 export interface PublishedServices {
@@ -123,11 +123,13 @@ export class CdnHistory {
     if (this.#services.size > sorted.length) keepOnly(this.#services, new Set(sorted));
   }
 
-  /** Counts the uptime of all caches until now, and records their peaks. `valuesOf` is null if no monitor polls one. */
+  /** Counts the uptime of all caches until now, and records their peaks. `valuesOf` is null if no monitor can confirm a state. */
   recordUptime(caches: Caches, valuesOf: (cache: CombinedCache) => CacheValues | null, nowMs: number): void {
     for (const cache of caches.sorted) {
       const [{ name }, kind, values] = [cache.monitored, kindOf(cache), valuesOf(cache)];
-      if (kind === null || values === null) this.hours.pause(nowMs, name);
+      if (values === null && cache.monitored.status === 'REPORTED')
+        this.hours.observe(name, 'unknown', nowMs);
+      else if (kind === null || values === null) this.hours.pause(nowMs, name);
       else this.hours.observe(name, uptimeOf(kind), nowMs, values);
     }
     this.hours.advance(nowMs, namesOf(caches));
@@ -142,7 +144,7 @@ export class CdnHistory {
   /** Returns the time from which the history is complete, or null if there is none. */
   get fromMs(): number | null {
     const fromMs = this.watched.periods[0]?.[0];
-    return fromMs === undefined ? null : Math.max(fromMs, this.watched.lastMs - WEEK_MS, this.log.fullFromMs);
+    return fromMs === undefined ? null : Math.max(fromMs, this.log.fullFromMs);
   }
 
   /** Returns since when a delivery service has been in the given state, or null if it is not tracked yet. */
@@ -150,7 +152,7 @@ export class CdnHistory {
     const known = this.#services.get(id);
     if (known === undefined) return null;
     const since = sinceAfter(known.since, known.isAvailable !== isAvailable, nowMs);
-    return this.#inherited.since({ subject: 'service', name: id, isAvailable, since });
+    return this.#sinceOf({ subject: 'service', name: id, isAvailable, since });
   }
 
   /** Returns since when routers get a cache's verdict or it is kept, or null if there is no verdict yet. */
@@ -164,11 +166,11 @@ export class CdnHistory {
     const availability = (spanMs: number): Availability => {
       const counted = hours.availability(name, spanMs, nowMs);
       // The hours miss an outage that began between two runs. The log may have lost old ones.
-      const { length } = listed.filter(({ timeMs }) => timeMs > nowMs - spanMs);
+      const { length } = listed.filter((change) => isOutage(change, spanMs, nowMs));
       return { ...counted, outages: Math.max(counted.outages, length) };
     };
     return {
-      trend: { stepMs: trends.cacheStepMs, points: trends.ofCache(name) },
+      trend: { stepMs: trends.cacheStepMs, points: trends.ofCache(name, nowMs) },
       week: { stepMs: HOUR_MS, points: hours.points(name, nowMs) },
       availability: { day: availability(DAY_MS), week: availability(WEEK_MS) },
     };
@@ -181,13 +183,19 @@ export class CdnHistory {
     return start === undefined ? null : { timeMs: start.timeMs, isLonger: false };
   }
 
-  /** Drops what is older than a week, and the caches that have left the CDN. Their changes stay in the CDN-wide log. */
+  /**
+   * Drops the caches that have left the CDN, though their changes stay in the CDN-wide log. It drops a change that is
+   * older than a week, or in the future, only once a week of hours has been recorded since: the clock may be wrong.
+   */
   expire(caches: Caches, nowMs: number): void {
     const names = namesOf(caches);
     keepOnly(this.#notUp, names);
     for (const name of this.#disputed) if (!names.has(name)) this.#disputed.delete(name);
     this.log.keepOnly(names);
-    this.log.expire(nowMs - WEEK_MS);
+    const [fromMs, toMs] = this.hours.span ?? [nowMs, nowMs];
+    const span: Period = [Math.min(fromMs, nowMs - WEEK_MS), Math.max(toMs, nowMs) + MAX_STEP_MS];
+    this.log.keepWithin(span);
+    this.watched.keepWithin(span);
   }
 
   /** Collects the history. Later changes do not affect the result. */
@@ -201,7 +209,7 @@ export class CdnHistory {
       const since = this.serviceSince(name, isAvailable, nowMs);
       if (since !== null) states.push({ subject: 'service', name, isAvailable, since });
     }
-    if (this.watched.isWatching) this.watched.watch(nowMs);
+    if (this.watched.isWatching && !this.watched.hasJumped(nowMs)) this.watched.watch(nowMs);
     const { points, weekPoints, samples } = this.trends;
     const own = {
       watched: this.watched.periods,
@@ -214,21 +222,29 @@ export class CdnHistory {
     return { ...own, ...(yield* this.log.data()) };
   }
 
-  /** Fills the time that this monitor has not watched with the history of another one, or of an earlier run. */
-  *inherit(data: HistoryData, caches: Caches, nowMs: number): Work {
-    const other = new WatchedTime(data.watched);
-    this.trends.inherit(data, nowMs);
+  /**
+   * Fills the time that this monitor has not watched with the history of another one. That of its own earlier run is
+   * taken whole, because the clock of either run may be wrong.
+   */
+  *inherit(given: HistoryData, caches: Caches, nowMs: number, isEarlierRun = false): Work {
+    const data = isEarlierRun ? given : until(given, nowMs);
+    const other = new WatchedTime(given.watched);
+    this.trends.inherit(data);
     const justFailed = data.states.filter(
       ({ subject, isAvailable, since }) =>
         subject === 'cache' && !isAvailable && since.timeMs > nowMs - LAG_MS,
     );
-    yield* this.hours.inherit(data.hours, nowMs, new Set(justFailed.map(({ name }) => name)));
+    yield* this.hours.inherit(
+      data.hours,
+      nowMs,
+      isEarlierRun ? null : new Set(justFailed.map(({ name }) => name)),
+    );
     const { resumedMs } = this.watched;
     const isUnsure = (timeMs: number): boolean =>
-      timeMs >= resumedMs && timeMs < Math.min(resumedMs + UNSURE_MS, nowMs - LAG_MS);
+      isEarlierRun || (timeMs >= resumedMs && timeMs < Math.min(resumedMs + UNSURE_MS, nowMs - LAG_MS));
     yield* this.log.inherit(data, { own: this.watched, other, isUnsure });
-    this.watched.add(data.watched, nowMs);
-    const untilMs = Math.min(other.lastMs, nowMs);
+    this.watched.add(data.watched);
+    const untilMs = other.endBefore(nowMs);
     this.#inherited.add(data.states, untilMs);
     for (const cache of caches.sorted) yield this.#logCurrentState(cache, nowMs);
     for (const { subject, name, isAvailable } of data.states) {
@@ -243,7 +259,9 @@ export class CdnHistory {
 
   /** Ends the inherited outages and failovers of things that work, if their end was not recorded. */
   logRecoveries(working: readonly Pick<Change, 'subject' | 'name' | 'reason'>[], nowMs: number): void {
-    const others = [...this.log.causes, ...this.log.changes].filter(({ subject }) => subject !== 'cache');
+    const others = [...this.log.causes, ...this.log.changes].filter(
+      (change) => change.subject !== 'cache' && isPast(change, nowMs),
+    );
     const latest = new Map(others.map((change) => [`${change.subject} ${change.name}`, change]));
     for (const { subject, name, reason } of working) {
       const last = latest.get(`${subject} ${name}`);
@@ -257,14 +275,25 @@ export class CdnHistory {
   }
 
   #verdictSince({ monitored: { name }, isAvailable, since }: CombinedCache): Since | null {
-    return since && this.#inherited.since({ subject: 'cache', name, isAvailable, since });
+    return since && this.#sinceOf({ subject: 'cache', name, isAvailable, since });
+  }
+
+  /** A start that lies in the future was recorded by a wrong clock. */
+  #sinceOf(state: KnownState): Since {
+    const { isWatching, lastMs, resumedMs } = this.watched;
+    const isPlausible = (since: Since): boolean => !isWatching || isPast(since, lastMs);
+    const own = isPlausible(state.since) ? state.since : { timeMs: resumedMs, isLonger: true };
+    const inherited = this.#inherited.since({ ...state, since: own });
+    return isPlausible(inherited) ? inherited : own;
   }
 
   /** Adds a change if the inherited ones end in another state. */
   #logCurrentState(cache: CombinedCache, nowMs: number): void {
     const { name, server } = cache.monitored;
     const kind = this.#notUp.get(name) ?? 'up';
-    const last = this.log.ofCache(name).findLast((change) => !isDispute(change.kind));
+    const last = this.log
+      .ofCache(name)
+      .findLast((change) => !isDispute(change.kind) && isPast(change, nowMs));
     // This monitor may be about to see the same change.
     if (cache.since === null || (last?.seenBy !== undefined && last.timeMs > nowMs - LAG_MS)) return;
     if (last === undefined ? kind === 'up' || kind === 'out' : kind === stateOf(last)) return;
@@ -276,6 +305,20 @@ export class CdnHistory {
       reason: isUnseen && kind === 'up' ? 'it recovered while no monitor was watching' : reasonOf(cache),
     });
   }
+}
+
+const isPast = ({ timeMs }: { readonly timeMs: number }, nowMs: number): boolean =>
+  timeMs <= nowMs + MAX_STEP_MS;
+
+/** Leaves out the periods, hours and points that lie in the future. */
+function until(data: HistoryData, nowMs: number): HistoryData {
+  const past = <Item extends { readonly timeMs: number }>(items: readonly Item[]) =>
+    items.filter(({ timeMs }) => timeMs <= nowMs);
+  const { watched, hours, points, weekPoints, samples } = data;
+  return {
+    ...{ ...data, watched: within(watched, [0, nowMs]), hours: past(hours) },
+    ...{ points: past(points), weekPoints: past(weekPoints), samples: past(samples) },
+  };
 }
 
 const namesOf = (caches: Caches) => ({ has: (name: string) => caches.get(cacheName(name)) !== undefined });

@@ -185,7 +185,7 @@ describe('limits', () => {
     const log = logOf(change('quiet', 'down', 0));
     for (let at = 1; at <= MAX_CHANGES; at++) log.add(change('busy', at % 2 ? 'down' : 'up', at));
     assert.ok(log.changes.length <= MAX_CHANGES);
-    log.expire(1);
+    log.keepWithin([1, Number.POSITIVE_INFINITY]);
     assert.equal(log.changes[0]?.name, 'busy');
     assert.equal(log.ofCache('busy').length, MAX_CHANGES_PER_CACHE);
     assert.equal(find(log, { cache: 'quiet' }).length, 1);

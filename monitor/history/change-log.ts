@@ -10,6 +10,7 @@ import {
   type NewChange,
 } from './change.ts';
 import { mergeChanges, repeats, type Watchers } from './merge-changes.ts';
+import type { Period } from './watched-time.ts';
 
 export type { Change, ChangeKind, NewChange, SubjectKind } from './change.ts';
 
@@ -127,14 +128,18 @@ export class ChangeLog {
     keepOnly(this.#byCache, caches);
   }
 
-  /** Drops older changes from the CDN-wide lists. */
-  expire(beforeMs: number): void {
+  /** Drops the changes outside a span. The lists of the caches keep those that are older. */
+  keepWithin([fromMs, toMs]: Period): void {
+    const isPast = ({ timeMs }: Change): boolean => timeMs <= toMs;
+    const isKept = (change: Change): boolean => change.timeMs >= fromMs && isPast(change);
     for (const list of LISTS) {
-      if ((this.#lists[list][0]?.timeMs ?? beforeMs) >= beforeMs) continue;
-      this.#lists[list] = this.#lists[list].filter(({ timeMs }) => timeMs >= beforeMs);
+      if (this.#lists[list].every(isKept)) continue;
+      this.#lists[list] = this.#lists[list].filter(isKept);
       this.#forgetOmitted();
       this.#revision++;
     }
+    for (const [name, own] of this.#byCache)
+      if (!own.every(isPast)) this.#byCache.set(name, own.filter(isPast));
   }
 
   /** Increases with each change. */

@@ -10,10 +10,12 @@
  *   refused one by replacing it.
  * - `handover`, `failover`, `failback`: another group polls a cachegroup.
  * - `started`, `stopped`: a monitor's process.
+ * - `no-verdicts`, `resumed`: a running monitor has no verdicts for routers, or has them again.
  */
 export const CHANGE_KINDS = [
   ...['down', 'already-down', 'up', 'out', 'path-lost', 'kept', 'disputed', 'agreed'],
   ...['applied', 'held', 'refused', 'withdrawn', 'handover', 'failover', 'failback', 'started', 'stopped'],
+  ...['no-verdicts', 'resumed'],
 ] as const;
 
 export type ChangeKind = (typeof CHANGE_KINDS)[number];
@@ -48,6 +50,10 @@ export interface Change extends NewChange {
 export const isCause = (subject: SubjectKind): boolean => CAUSES.some((cause) => cause === subject);
 
 export const isDispute = (kind: ChangeKind): boolean => kind === 'disputed' || kind === 'agreed';
+
+/** Returns true if the change began an outage in the last `spanMs`. */
+export const isOutage = ({ kind, timeMs }: NewChange, spanMs: number, nowMs: number): boolean =>
+  (kind === 'down' || kind === 'already-down') && timeMs > nowMs - spanMs && timeMs <= nowMs;
 
 export const MAX_REASON_LENGTH = 250;
 export const MAX_DETAILS = 20;

@@ -93,7 +93,7 @@ export interface Reading {
   readonly cdn: string;
   /** The monitor that reads. */
   readonly self: string;
-  /** Changes after this time are dropped: the writer's clock is wrong. */
+  /** Changes and states after this time are dropped, so that the writer's wrong clock does not spread. */
   readonly latestMs: number;
   readonly caches: number;
 }
@@ -198,6 +198,9 @@ export class HistoryReader {
       upSeconds: this.#column(fields['upSeconds']),
       downSeconds: this.#column(fields['downSeconds']),
       outages: this.#column(fields['outages']),
+      ...(fields['unknownSeconds'] !== undefined && {
+        unknownSeconds: this.#column(fields['unknownSeconds']),
+      }),
     };
   }
 

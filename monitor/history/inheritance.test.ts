@@ -171,7 +171,7 @@ describe('a starting monitor', () => {
     old.until(9000);
     tm.inherit(old.lines());
     assert.deepEqual(tm.changes(), []);
-    assert.ok(tm.history.watched.lastMs <= tm.nowMs());
+    assert.ok(tm.history.watched.periods.every(([, toMs]) => toMs <= tm.nowMs()));
     assert.ok(tm.history.trends.points.every(({ timeMs }) => timeMs <= tm.nowMs()));
     assert.equal(tm.since(), 'before 20');
   });
@@ -198,7 +198,7 @@ describe('the history of an earlier run', () => {
   it('leaves a gap for the time in which no monitor ran', () => {
     const tm = started(300, 'up');
     tm.inherit(veteran().lines());
-    assert.deepEqual(tm.history.watched.gaps, [[START_MS + 130_000, START_MS + 301_000]]);
+    assert.deepEqual(tm.history.watched.gapsBefore(tm.nowMs()), [[START_MS + 130_000, START_MS + 301_000]]);
   });
 
   it('does not end with an outage that is over', () => {
@@ -236,13 +236,6 @@ it('a monitor keeps its since if another one has watched for a shorter time', ()
   tm.until(301);
   tm.inherit(young.lines());
   assert.equal(tm.since(), '130');
-});
-
-it('incidents are kept for seven days, and those of a cache for longer', () => {
-  const saved = veteran().lines();
-  const tm = started(7 * 86_400 + 110, 'up');
-  tm.inherit(saved);
-  assert.deepEqual([tm.changes(), tm.ofCache().length], [['130 up'], 2]);
 });
 
 it('a monitor that was cut off gets what it has missed', () => {

@@ -1,3 +1,7 @@
+/**
+ * A series keeps a fixed number of points, in the order in which they were recorded. The clock decides only which
+ * of them are shown, so a wrong clock removes none.
+ */
 interface Timed {
   readonly timeMs: number;
 }
@@ -8,54 +12,66 @@ export interface Scale {
   readonly stepMs: number;
 }
 
-/** Returns the points within the span. Points lie in the future if a clock is wrong, or was set back. */
+const byTime = (a: Timed, b: Timed): number => a.timeMs - b.timeMs;
+
+const limited = <Point>(points: readonly Point[], { spanMs, stepMs }: Scale): readonly Point[] =>
+  points.slice(-Math.ceil(spanMs / stepMs));
+
+/** Returns the points to show, oldest first. */
 export const recent = <Point extends Timed>(
   points: readonly Point[],
-  { spanMs, stepMs }: Scale,
+  { spanMs }: Pick<Scale, 'spanMs'>,
   nowMs: number,
-): readonly Point[] =>
-  points
-    .filter(({ timeMs }) => timeMs <= nowMs && timeMs > nowMs - spanMs)
-    .slice(-Math.ceil(spanMs / stepMs));
+): readonly Point[] => points.filter(({ timeMs }) => timeMs <= nowMs && timeMs > nowMs - spanMs).sort(byTime);
 
-export const withNewest = <Point extends Timed>(
-  points: readonly Point[],
-  newest: Point,
-  scale: Scale,
-): readonly Point[] =>
-  recent([...points.filter(({ timeMs }) => timeMs < newest.timeMs), newest], scale, newest.timeMs);
+export const withNewest = <Point>(points: readonly Point[], newest: Point, scale: Scale): readonly Point[] =>
+  limited([...points, newest], scale);
+
+/** Merges two series by time. Each keeps its own order. */
+export function merged<Point extends Timed>(
+  own: readonly Point[],
+  other: readonly Point[],
+): readonly Point[] {
+  const result: Point[] = [];
+  let at = 0;
+  for (const point of other) {
+    for (let next = own[at]; next !== undefined && next.timeMs <= point.timeMs; next = own[++at])
+      result.push(next);
+    result.push(point);
+  }
+  return [...result, ...own.slice(at)];
+}
 
 /** Fills the gaps of a series with the points of another monitor. */
 export function filled<Point extends Timed>(
   own: readonly Point[],
   other: readonly Point[],
   scale: Scale,
-  nowMs: number,
 ): readonly Point[] {
-  const sorted = [...own, ...other].sort((a, b) => a.timeMs - b.timeMs);
+  const sorted = [...own, ...other].sort(byTime);
   const isOwn = new Set(own);
   const crowds = (point: Point, neighbour: Point | undefined): boolean =>
     neighbour !== undefined &&
     isOwn.has(neighbour) &&
     Math.abs(neighbour.timeMs - point.timeMs) <= scale.stepMs / 2;
-  const points = sorted.filter(
-    (point, at) => isOwn.has(point) || !(crowds(point, sorted[at - 1]) || crowds(point, sorted[at + 1])),
+  const crowded = new Set(
+    sorted.filter((point, at) => crowds(point, sorted[at - 1]) || crowds(point, sorted[at + 1])),
   );
-  return recent(points, scale, nowMs);
+  const taken = other.filter((point) => !crowded.has(point));
+  return limited(merged(own, taken), scale);
 }
 
 /** Returns one point for each step of the clock, combining those that share a step. */
 export function perStep<Point extends Timed>(
   points: readonly Point[],
   scale: Scale,
-  nowMs: number,
   combine: (earlier: Point, later: Point) => Point,
 ): readonly Point[] {
   const steps = new Map<number, Point>();
-  for (const point of points.filter(({ timeMs }) => timeMs <= nowMs).sort((a, b) => a.timeMs - b.timeMs)) {
+  for (const point of points) {
     const step = Math.floor(point.timeMs / scale.stepMs);
     const earlier = steps.get(step);
     steps.set(step, earlier === undefined ? point : combine(earlier, point));
   }
-  return recent([...steps.values()], scale, nowMs);
+  return limited([...steps.values()], scale);
 }

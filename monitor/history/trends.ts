@@ -8,7 +8,7 @@ import {
   sharedNames,
   valuesAt,
 } from './cache-columns.ts';
-import { filled, perStep, type Scale, withNewest } from './series.ts';
+import { filled, merged, perStep, recent, type Scale, withNewest } from './series.ts';
 import { WEEK_MS } from './watched-time.ts';
 
 export type { CachePoint } from './cache-columns.ts';
@@ -48,7 +48,7 @@ export interface CacheSample extends CacheColumns {
   readonly states: Uint8Array;
 }
 
-/** All lists are ordered oldest first. */
+/** All lists are in the order in which they were recorded. */
 export interface TrendData {
   readonly points: readonly CdnPoint[];
   readonly weekPoints: readonly CdnPoint[];
@@ -95,7 +95,7 @@ export class Trends implements TrendData {
       usableKbps,
     };
     this.points = withNewest(this.points, point, HOURS);
-    this.weekPoints = perStep([...this.weekPoints, point], WEEK, timeMs, worst);
+    this.weekPoints = perStep([...this.weekPoints, point], WEEK, worst);
     this.revision++;
   }
 
@@ -118,10 +118,10 @@ export class Trends implements TrendData {
   }
 
   /** Fills the gaps with the trends of another monitor, or of an earlier run. */
-  inherit({ points, weekPoints, samples }: TrendData, nowMs: number): void {
-    this.points = filled(this.points, points, HOURS, nowMs);
-    this.weekPoints = perStep([...weekPoints, ...this.weekPoints], WEEK, nowMs, worst);
-    this.samples = filled(this.samples, samples, scaleOf(this.samples.at(-1) ?? samples.at(-1)), nowMs);
+  inherit({ points, weekPoints, samples }: TrendData): void {
+    this.points = filled(this.points, points, HOURS);
+    this.weekPoints = perStep(merged(weekPoints, this.weekPoints), WEEK, worst);
+    this.samples = filled(this.samples, samples, scaleOf(this.samples.at(-1) ?? samples.at(-1)));
     this.revision++;
   }
 
@@ -130,9 +130,15 @@ export class Trends implements TrendData {
     return scaleOf(this.samples.at(-1)).stepMs;
   }
 
+  /** Returns the points of the whole CDN in a range that ends now, oldest first. */
+  ofCdn(range: '6h' | '7d', nowMs: number): { stepMs: number; points: readonly CdnPoint[] } {
+    const [points, scale] = range === '6h' ? [this.points, HOURS] : [this.weekPoints, WEEK];
+    return { stepMs: scale.stepMs, points: recent(points, scale, nowMs) };
+  }
+
   /** Returns the points of a cache, skipping times at which it had no verdict. */
-  ofCache(name: string): readonly CachePoint[] {
-    return this.samples.flatMap((sample) => {
+  ofCache(name: string, nowMs: number): readonly CachePoint[] {
+    return recent(this.samples, HOURS, nowMs).flatMap((sample) => {
       const at = indexOf(sample.names, name);
       const state = sample.states[at] ?? NO_VERDICT;
       if (state === NO_VERDICT) return [];
@@ -152,7 +158,7 @@ function worst(earlier: CdnPoint, later: CdnPoint): CdnPoint {
   const fuller =
     (later.unmeasured - earlier.unmeasured || useOf(earlier) - useOf(later)) > 0 ? earlier : later;
   const { available, down } = earlier.down > later.down ? earlier : later;
-  return { ...fuller, timeMs: later.timeMs, available, down };
+  return { ...fuller, timeMs: Math.max(earlier.timeMs, later.timeMs), available, down };
 }
 
 /** Returns the worst state since `sinceMs`, so that a short outage between two points is visible. */

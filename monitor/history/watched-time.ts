@@ -7,12 +7,17 @@ export type Period = readonly [fromMs: number, toMs: number];
 /** Limits the list of a monitor whose readiness gate keeps opening and closing. */
 export const MAX_PERIODS = 1000;
 
+/** A monitor records more often than this. A longer step means that the clock has jumped. */
+export const MAX_STEP_MS = 120_000;
+
 /** The periods in which a monitor knew the state of the CDN, oldest first. They do not overlap. */
 export class WatchedTime {
   #periods: readonly Period[];
   #isWatching = false;
   /** The time at which this process last began to watch. */
   resumedMs = 0;
+  /** The time at which it last watched, or 0. Periods that a wrong clock has recorded may end later. */
+  lastMs = 0;
 
   constructor(periods: readonly Period[] = []) {
     this.#periods = joined(periods);
@@ -21,11 +26,15 @@ export class WatchedTime {
   /** Extends the last period to now, or starts one after a pause. */
   watch(nowMs: number): void {
     if (!this.#isWatching) this.resumedMs = nowMs;
-    const last = this.#isWatching ? this.#periods.at(-1) : undefined;
-    const earlier = this.#periods.filter(([fromMs, toMs]) => fromMs < nowMs && toMs > nowMs - WEEK_MS);
-    const periods = joined([...earlier, [Math.min(last?.[0] ?? nowMs, nowMs), nowMs]]);
-    this.#periods = periods.with(-1, [periods.at(-1)?.[0] ?? nowMs, nowMs]);
+    const fromMs = this.#isWatching ? Math.min(this.lastMs, nowMs) : nowMs;
+    this.#periods = joined([...this.#periods, [fromMs, nowMs]]);
+    this.lastMs = nowMs;
     this.#isWatching = true;
+  }
+
+  /** Returns true if the clock has jumped since the last `watch`, so that the period must not be extended. */
+  hasJumped(nowMs: number): boolean {
+    return this.#isWatching && Math.abs(nowMs - this.lastMs) > MAX_STEP_MS;
   }
 
   pause(): void {
@@ -40,33 +49,40 @@ export class WatchedTime {
     return this.#periods;
   }
 
-  /** The times between the periods. */
-  get gaps(): readonly Period[] {
-    return this.#periods.slice(1).map(([toMs], at) => [this.#periods[at]?.[1] ?? toMs, toMs]);
+  /** Returns the past times between the periods. */
+  gapsBefore(nowMs: number): readonly Period[] {
+    const gaps = this.#periods.slice(1).map(([toMs], at): Period => [this.#periods[at]?.[1] ?? toMs, toMs]);
+    return gaps.filter(([, toMs]) => toMs <= nowMs);
   }
 
-  /** The end of the last period, or 0 if there is none. */
-  get lastMs(): number {
-    return this.#periods.at(-1)?.[1] ?? 0;
+  /** Returns the end of the last period that has begun, but no time after now. It is 0 without periods. */
+  endBefore(nowMs: number): number {
+    const last = this.#periods.findLast(([fromMs]) => fromMs <= nowMs) ?? this.#periods[0];
+    return Math.min(nowMs, last?.[1] ?? 0);
   }
 
   includes(timeMs: number): boolean {
-    if (this.#isWatching && timeMs >= this.lastMs) return true;
+    if (this.#isWatching && timeMs >= this.lastMs && !this.hasJumped(timeMs)) return true;
     return (
       timeMs <= (this.#periods.findLast(([fromMs]) => fromMs <= timeMs)?.[1] ?? Number.NEGATIVE_INFINITY)
     );
   }
 
-  /** Adds what another monitor has watched until now. */
-  add(periods: readonly Period[], nowMs: number): void {
-    const untilMs = this.#isWatching ? this.lastMs : nowMs;
-    const past = periods.filter(([fromMs]) => fromMs < untilMs);
-    this.#periods = joined([
-      ...this.#periods,
-      ...past.map(([from, to]): Period => [from, Math.min(to, untilMs)]),
-    ]);
+  /** Adds what another monitor or an earlier run has watched. */
+  add(periods: readonly Period[]): void {
+    this.#periods = joined([...this.#periods, ...periods]);
+  }
+
+  keepWithin(span: Period): void {
+    this.#periods = within(this.#periods, span);
   }
 }
+
+/** Returns the parts of the periods that lie in a span. */
+export const within = (periods: readonly Period[], [startMs, endMs]: Period): readonly Period[] =>
+  periods
+    .map(([fromMs, toMs]): Period => [Math.max(fromMs, startMs), Math.min(toMs, endMs)])
+    .filter(([fromMs, toMs]) => fromMs <= toMs);
 
 function joined(periods: readonly Period[]): readonly Period[] {
   const result: [number, number][] = [];

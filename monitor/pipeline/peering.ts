@@ -5,7 +5,7 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
-import { changeListeners, LISTENER_TIMEOUTS } from '../poll/change-listener.ts';
+import { changeListeners, LISTENER_TIMEOUTS, type OnNews } from '../poll/change-listener.ts';
 import {
   PeerPoller,
   type PeerPollerOptions,
@@ -38,6 +38,7 @@ export interface PeeringOptions extends Pick<PeerPollerOptions, 'sendsReports'> 
   readonly onCaches?: (peer: MonitorName, caches: PeerAnswer['caches'], timeMs: number) => void;
   /** Called with the `ETag` header of each answer, before `onChange`. */
   readonly onEtag?: (peer: MonitorName, etag: string, timeMs: number) => void;
+  readonly onNews?: OnNews;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -73,7 +74,7 @@ export class Peering {
       userAgent,
       seed,
       sendsReports,
-      listen: changeListeners(userAgent, () => client),
+      listen: changeListeners(userAgent, () => client, options.onNews),
       onResult: (result) => {
         try {
           const { target, outcome, endMs } = result;

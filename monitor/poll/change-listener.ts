@@ -21,14 +21,21 @@ export const LISTENER_TIMEOUTS = {
 /** Starts listening for change notifications of the monitor that is polled at `url`. */
 export type Listen = (url: string, onChange: () => void) => { close(): void };
 
+/** Called with the parsed value of each `news` field in the stream. */
+export type OnNews = (news: unknown) => void;
+
+/** A longer line is no news. */
+const MAX_LINE_LENGTH = 65_536;
+
 /** Returns a `Listen` that connects to the `/api/verdict-news` route of each monitor. */
 export const changeListeners =
-  (userAgent: string, clientFor: (url: string) => Pick<HttpClient, 'get'>): Listen =>
+  (userAgent: string, clientFor: (url: string) => Pick<HttpClient, 'get'>, onNews?: OnNews): Listen =>
   (url, onChange) =>
     new ChangeListener({
       url: new URL('/api/verdict-news', url).href,
       userAgent,
       onChange,
+      onNews,
       client: clientFor(url),
     });
 
@@ -38,6 +45,7 @@ export interface ChangeListenerOptions {
   readonly userAgent: string;
   /** Called when the verdicts of the other monitor may have changed. */
   readonly onChange: () => void;
+  readonly onNews?: OnNews | undefined;
   readonly client: Pick<HttpClient, 'get'>;
 }
 
@@ -65,7 +73,7 @@ export class ChangeListener {
 
   /** Resolves when the connection ends. Returns false if there was no event stream, as with a Go monitor. */
   async #listen(url: string): Promise<boolean> {
-    const { userAgent, onChange, client } = this.#options;
+    const { userAgent, onChange, onNews, client } = this.#options;
     let isStream = false;
     try {
       const { statusCode, headers, body } = await client.get(url, {
@@ -81,7 +89,13 @@ export class ChangeListener {
       }
       // Something may have changed before the stream was open.
       onChange();
-      for await (const text of body) if (String(text).includes('data:')) onChange();
+      let rest = '';
+      for await (const text of body) {
+        const lines = `${rest}${text}`.split('\n');
+        rest = lines.pop()?.slice(0, MAX_LINE_LENGTH) ?? '';
+        for (const line of lines) if (line.startsWith('news:')) onNews?.(JSON.parse(line.slice(5)));
+        if (lines.some((line) => line.startsWith('data:'))) onChange();
+      }
     } catch {
       // The regular polls of that monitor run into the same problem, and report it.
     }

@@ -17,7 +17,8 @@ export const cacheStatusParts = (
   objectParts(caches, (state) => [state.monitored.name, cacheStatus(state, valuesOf(state), marksOf(state))]);
 
 function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): Record<string, unknown> {
-  const { monitored, verdict } = state;
+  const { monitored } = state;
+  const verdict = marks.kept?.verdict ?? state.verdict;
   const { health, stat } = state.polls;
   return {
     type: monitored.type === 'invalid' ? '' : monitored.type,

@@ -16,6 +16,9 @@ const RECENT_MS = 20;
 /** Behind a load balancer, another site may listen to one monitor and poll another, which hears of a change later. */
 export const SITE_RECENT_MS = 2 * SPACING_MS;
 
+/** The interval at which listeners get the `MonitorNews`. */
+export const NEWS_MS = 5000;
+
 /**
  * Serves `/api/verdict-news`: an empty server-sent event whenever CrStates changes. Other monitors then poll
  * CrStates early.
@@ -37,6 +40,11 @@ export class ChangeNotifications {
   publish(): void {
     this.#changedMs = performance.now();
     if (this.#streams.size > 0) this.#scheduleSend();
+  }
+
+  /** Sends a line of JSON in the field `news`, which earlier releases and other clients of the stream ignore. */
+  sendNews(line: string): void {
+    this.#streams.write(`news: ${line}\n\n`);
   }
 
   /** Starts a stream, or responds 503 if there are too many. */

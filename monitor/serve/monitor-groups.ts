@@ -52,10 +52,10 @@ function cacheEntry(state: CacheState, group: GroupName | null, self: string, no
   };
 }
 
-/** Adds `since` and `error` to each group and member of `/api/monitor-groups`. */
+/** Adds `since` and `error` to each group and member of `/api/monitor-groups`, and `isStopped` to members. */
 export function withContacts(
   view: GroupsView,
-  { identity, peering, groups }: Pick<Served, 'identity' | 'peering' | 'groups'>,
+  { identity, peering, groups, starts }: Pick<Served, 'identity' | 'peering' | 'groups' | 'starts'>,
 ): GroupsView {
   const sinceStart: PeerContact = { since: { timeMs: identity.startedMs, isLonger: false }, error: null };
   const contactOf = (known: Partial<PeerContact> | undefined): PeerContact => ({
@@ -64,7 +64,9 @@ export function withContacts(
   });
   const memberOf = (member: MemberView, own: boolean): MemberView & PeerContact => {
     const known = own ? peering.states.get(member.name) : groups?.memberContact(member.name);
-    return { ...member, ...(member.self ? sinceStart : contactOf(known)) };
+    const contact = member.self ? sinceStart : contactOf(known);
+    const isStopped = contact.error !== null && starts.wasStopped(member.name, contact.since?.timeMs ?? 0);
+    return { ...member, ...contact, ...(isStopped && { isStopped }) };
   };
   const groupOf = (group: GroupView): GroupView & PeerContact => ({
     ...group,

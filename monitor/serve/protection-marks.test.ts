@@ -93,6 +93,7 @@ describe('a kept cache', () => {
   it('says so in /api/cache-statuses', () => {
     const { e0, e1 } = JSON.parse([...cacheStatusParts(source.caches, ownValues, source.marksOf)].join(''));
     assert.deepEqual([e0.status, e1.status], [KEPT, 'REPORTED - connection refused']);
+    assert.deepEqual([e0.combined_available, e0.ipv4_available, e1.combined_available], [true, true, false]);
   });
 
   it('has its protection and its own verdict in its details', () => {

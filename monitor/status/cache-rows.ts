@@ -1,5 +1,7 @@
 /** Interprets the rows of `/api/caches`. */
 import type { FailedPolls } from '../health/local-polls.ts';
+import { CacheTable } from '../ui/page/cache-table.ts';
+import { reasonOf as causeOf } from '../ui/page/cache-texts.ts';
 import type { CacheTableDocument, Since } from '../ui/types.ts';
 
 /** In the order of the list. `out` is out of service in Traffic Ops, and `unknown` has no verdict yet. */
@@ -31,7 +33,10 @@ export interface CacheStatus {
   readonly state: State;
   readonly flags: readonly Flag[];
   readonly since: Since | null;
+  /** The status text, as routers get it. */
   readonly reason: string;
+  /** The same in the words of the web UI. */
+  readonly cause: string;
 }
 
 /** The columns that this command reads. Earlier releases lack the optional ones. */
@@ -62,11 +67,10 @@ export type FamilyFailures = Readonly<Record<'ipv4' | 'ipv6', FailedPolls | null
  *
  * @param failures those of a single cache that the caller wants. Its row has them only if this monitor polls it.
  */
-export function readCaches(
-  { fields, cachegroups, rows, disputed }: CacheTableDocument,
-  failures?: FamilyFailures,
-): readonly CacheStatus[] {
-  const disputedNames = new Set(disputed);
+export function readCaches(document: CacheTableDocument, failures?: FamilyFailures): readonly CacheStatus[] {
+  const { fields, cachegroups, rows, disputed } = document;
+  const [disputedNames, table] = [new Set(disputed), new CacheTable()];
+  table.update(document, 0);
   return rows.map((cells) => {
     const listed = Object.fromEntries(fields.map((field, index) => [field, cells[index]])) as unknown as Row;
     const row =
@@ -87,7 +91,19 @@ export function readCaches(
     const flags = FLAGS.filter((flag) => has[flag]);
     const since = sinceOf(row);
     const reason = reasonOf(row, state, has.errors);
-    return { name, cachegroup: cachegroups[row.cachegroup] ?? '', type, status, state, flags, since, reason };
+    const shown = table.get(name);
+    const cause = shown ? causeOf({ ...shown, familyError: row.familyFailure?.error ?? null }) : reason;
+    return {
+      name,
+      cachegroup: cachegroups[row.cachegroup] ?? '',
+      type,
+      status,
+      state,
+      flags,
+      since,
+      reason,
+      cause,
+    };
   });
 }
 

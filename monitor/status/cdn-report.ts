@@ -1,4 +1,5 @@
 /** Collects what `status` shows without a cache. `--json` prints the report, so its members are public. */
+import type { Routers } from '../history/router-activity.ts';
 import type { CacheTableDocument, MonitorGroups, Overview } from '../ui/types.ts';
 import type { StatusOptions } from './arguments.ts';
 import { type CacheStatus, FLAGS, type Flag, readCaches, STATES, type State } from './cache-rows.ts';
@@ -17,6 +18,8 @@ export interface MonitorStatus {
   readonly notReady: string | null;
   /** Problems that may make its answers outdated. */
   readonly warnings: readonly string[];
+  /** Null for earlier releases. */
+  readonly routers: Routers | null;
 }
 
 export interface CdnReport {
@@ -41,9 +44,25 @@ export async function readMonitor(
           `${overview.cdnFile ? '' : 'Traffic Ops: '}${trafficOpsError}${snapshot === null ? '' : '; the last good snapshot stays in force'}`,
         ]
       : []),
+    ...(overview.failedPolls
+      ? [
+          `all polls of ${name} fail: ${overview.failedPolls}; either these caches are all down, or it cannot reach them`,
+        ]
+      : []),
     ...(silent.length > 0 ? [`these monitor groups do not answer: ${silent.join(', ')}`] : []),
   ];
-  return { monitor: { name, cdn, url: client.shownUrl, nowMs, notReady, warnings }, groups };
+  return {
+    monitor: {
+      name,
+      cdn,
+      url: client.shownUrl,
+      nowMs,
+      notReady,
+      warnings,
+      routers: overview.routers ?? null,
+    },
+    groups,
+  };
 }
 
 /** Reads the table of caches. Earlier releases ignore the query. */

@@ -1,5 +1,7 @@
 /** Writes the reports as lines for people. Scripts use `--json`, so the layout may change. */
 import type { Availability } from '../history/availability.ts';
+import { causeFirst } from '../ui/page/reasons.ts';
+import { routersTile } from '../ui/page/routers.ts';
 import type { Limit } from '../ui/types.ts';
 import type { CacheReport } from './cache-report.ts';
 import { type CacheStatus, FLAGS } from './cache-rows.ts';
@@ -29,12 +31,15 @@ export function cdnLines(
     stateText(cache),
     cache.since === null ? NONE : utc(cache.since.timeMs),
     cache.since === null ? NONE : age(cache.since, monitor.nowMs),
-    cache.state === 'out' ? outReason(cache) : brief(cache.reason),
+    cache.cause,
   ]);
   return [
     ...notices(monitor),
     // "0 down" would be good news from a monitor that knows nothing.
     ...(counts.all === 0 && monitor.notReady !== null ? [] : [summary]),
+    ...(monitor.routers === null
+      ? []
+      : [routersTile({ monitor: monitor.name, routers: monitor.routers }).sentence]),
     ...section(null, ['CACHE', 'CACHEGROUP', 'STATE', 'SINCE', 'FOR', 'REASON'], rows),
   ];
 }
@@ -60,7 +65,7 @@ export function cacheLines(report: CacheReport): readonly string[] {
           ? 'unknown'
           : `${utc(since.timeMs)}${since.isLonger ? ' or earlier' : ''} (${age(since, monitor.nowMs)})`,
       ],
-      ['Reason:', cache.state === 'out' ? outReason(cache) : cache.reason],
+      ['Reason:', cache.cause],
       ...(availability === null
         ? []
         : [
@@ -83,7 +88,7 @@ export function cacheLines(report: CacheReport): readonly string[] {
         upOrDown(one.isAvailable),
         upOrDown(one.ipv4Available, cache.hasIpv4),
         upOrDown(one.ipv6Available, cache.hasIpv6),
-        brief(one.reason),
+        causeFirst(one.reason),
       ]),
     ),
     ...section(
@@ -100,20 +105,27 @@ export function cacheLines(report: CacheReport): readonly string[] {
     ...section(
       'Recent changes',
       ['TIME', 'CHANGE', 'REASON'],
-      changes.map(({ timeMs, kind, reason }) => [utc(timeMs), kind, brief(reason)]),
+      changes.map(({ timeMs, kind, reason }) => [utc(timeMs), kind, causeFirst(reason)]),
     ),
   ];
 }
 
-function availabilityText({ share, outages, downMs, watchedMs }: Availability, periodMs: number): string {
-  if (share === null) return 'no data';
+function availabilityText(
+  { share, outages, downMs, watchedMs, unknownMs = 0 }: Availability,
+  periodMs: number,
+): string {
   const duration = (ms: number): string => age({ timeMs: 0, isLonger: false }, ms);
+  const unknown = unknownMs < 1000 ? [] : [`unknown for ${duration(unknownMs)}`];
+  if (share === null) return unknown[0] ?? 'no data';
   // Rounding down keeps a short outage from showing as 100 %.
   const percent = amount(Math.floor(10_000 * share + 1e-9) / 100);
   return [
     `${percent} % available${watchedMs < 0.99 * periodMs ? ` in the ${duration(watchedMs)} on record` : ''}`,
-    outages === 0 ? 'no outages' : `${amount(outages)} ${outages === 1 ? 'outage' : 'outages'}`,
+    outages === 0
+      ? `no ${unknown.length > 0 ? 'known ' : ''}outages`
+      : `${amount(outages)} ${outages === 1 ? 'outage' : 'outages'}`,
     ...(downMs > 0 ? [`down for ${duration(downMs)}`] : []),
+    ...unknown,
   ].join(', ');
 }
 
@@ -133,25 +145,6 @@ const section = (
 
 const stateText = ({ state, flags }: CacheStatus): string =>
   flags.length === 0 ? state : `${state} (${flags.join(', ')})`;
-
-/** The monitor's own text, `ADMIN_DOWN - available`, reads as if the cache were in use. */
-function outReason({ status, reason }: CacheStatus): string {
-  const polls = / - available/.test(reason)
-    ? '; its last poll succeeded'
-    : / - unavailable/.test(reason)
-      ? '; its last poll failed'
-      : '';
-  return `out of service: set to ${status}${polls}`;
-}
-
-/** Drops what a row shows anyway, and the interfaces that every failed poll lacks. */
-const brief = (reason: string): string =>
-  reason
-    .replace(/^REPORTED - /, '')
-    .replace(
-      /\bid \S+ url \S+ fetch error: (?:Get "[^"]*": )?(.*?)(?:; \S+: not found in polled data)*$/,
-      '$1',
-    );
 
 const UNITS: Readonly<Record<Limit['kind'], string>> = { threshold: '', maxBandwidth: ' kbps', errors: ' %' };
 

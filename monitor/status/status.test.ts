@@ -21,7 +21,7 @@ const caches: readonly Row[] = [
   { name: 'kept', keptBy: 'cdn', reason: 'REPORTED - kept available' },
   { name: 'new', state: 'unknown', sinceMs: null, reason: '' },
   { name: 'old', isUnconfirmed: true },
-  { name: 'vetoed', state: 'down', peerReason: 'REPORTED - gone; reported by tm-2' },
+  { name: 'vetoed', state: 'down', own: true, peerReason: 'REPORTED - gone; reported by tm-2' },
 ];
 
 const detail = {
@@ -43,12 +43,12 @@ describe('status without a cache', () => {
 CACHE   CACHEGROUP  STATE                    SINCE                 FOR    REASON
 dead    london      down                     2026-05-07T04:03:01Z  2m5s   connection refused
 held    london      down (held)              2026-05-07T04:03:01Z  2m5s   held until 04:06:00 UTC
-vetoed  london      down                     2026-05-07T04:03:01Z  2m5s   gone; reported by tm-2
-new     london      unknown                  -                     -      no verdict yet
-half    london      available (ipv6-down)    2026-05-07T04:04:36Z  30s    available; down over IPv6: no route
+vetoed  london      down                     2026-05-07T04:03:01Z  2m5s   gone; reported by tm-2; disputed: available here
+new     london      unknown                  -                     -      not polled yet
+half    london      available (ipv6-down)    2026-05-07T04:04:36Z  30s    no route over IPv6; available over IPv4
 kept    london      available (kept)         2026-05-07T04:03:01Z  2m5s   kept available
-old     london      available (unconfirmed)  2026-05-07T04:03:01Z  2m5s   available
-admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of service: set to ADMIN_DOWN; its last poll succeeded
+old     london      available (unconfirmed)  2026-05-07T04:03:01Z  2m5s   last known state: available
+admin   london      out                      2026-05-07T04:03:01Z  >2m5s  set to ADMIN_DOWN; it answers polls
 `;
     assert.deepEqual(await status(), { exitCode: 1, stdout, stderr: '' });
   });
@@ -71,6 +71,17 @@ admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of
     const { exitCode, stdout } = await status('--cachegroup', 'london');
     assert.match(stdout, /^NOT READY: .*: no config yet\nWarning: Traffic Ops: refused\n$/);
     assert.deepEqual([exitCode, (await status('dead')).exitCode], [4, 4]);
+  });
+
+  it('says whether routers ask, and names both causes when all polls fail', async (t) => {
+    const routers = { ageMs: 300_000, monitor: 'tm-2', addresses: { count: 0, first: [] } };
+    const overview = { routers, failedPolls: 'connection refused (9 caches)' };
+    const { stdout } = await (await statusAt(t, fakeMonitor(caches, { '/api/overview': overview })))();
+    assert.match(
+      stdout,
+      /^Warning: .* connection refused \(9 caches\); either .* down, or it cannot reach them$/m,
+    );
+    assert.match(stdout, /^Routers have stopped asking. The last request went to tm-2, 5 min ago.$/m);
   });
 
   it('is not ready without a quorum', async (t) => {

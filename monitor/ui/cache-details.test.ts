@@ -56,10 +56,11 @@ describe('the availability of a day', () => {
     [{}, true, '99.99 % | 1 outage, down for 0 ms | '],
     [{ share: 0.579, outages: 2, downMs: 60_000 }, false, '57.90 % | 2 outages, down for 1 min 0 s | '],
     [{ watchedMs: 3_600_000 }, false, '100 % | no outage | covers only 1 h 0 min'],
+    [{ unknownMs: 70_000 }, false, '99.91–100 % | no known outage, unknown for 1 min 10 s | '],
     [{ share: null, watchedMs: 0 }, false, '– | no history in service | '],
   ];
   for (const [changes, isDown, shown] of rows) {
-    const availability = { share: 1, outages: 0, downMs: 0, watchedMs: DAY_MS, ...changes };
+    const availability = { share: 1, outages: 0, downMs: 0, watchedMs: DAY_MS, unknownMs: 0, ...changes };
     it(shown, () =>
       assert.equal(Object.values(availabilityTexts(availability, DAY_MS, isDown)).join(' | '), shown),
     );

@@ -28,9 +28,9 @@ for (const [title, rows] of Object.entries(cases)) {
   it(`the line of traffic or capacity ${title}`, () => {
     const points = rows.map(([sum, unmeasured, available], timeMs) => ({
       ...{ timeMs, unmeasured, available, down: 0 },
-      ...{ kbps: sum, capacityKbps: sum, availableCapacityKbps: sum },
+      ...{ kbps: sum, capacityKbps: sum, availableCapacityKbps: sum, usableKbps: sum },
     }));
-    for (const key of ['kbps', 'availableCapacityKbps'] as const)
+    for (const key of ['kbps', 'usableKbps'] as const)
       assert.deepEqual(
         measuredLine(points, key).map(({ value }) => value),
         rows.map((row) => row[3]),

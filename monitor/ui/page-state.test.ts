@@ -24,6 +24,8 @@ describe('the fragment of the URL', () => {
       cachegroup: fc.string(),
       type: fc.string(),
       condition: fc.constantFrom('' as const, ...pickables),
+      outageRange: fc.constantFrom('7d', '24h'),
+      outageSort: fc.constantFrom('outages', 'downtime'),
       sort: fc.constantFrom(...sortKeys),
       descending: fc.boolean(),
       service: fc.string(),

@@ -10,6 +10,7 @@ import type { Cache, Change, MonitorGroups } from './types.ts';
 
 const FETCH = 'id edge-1 url http://192.0.2.1/_astats fetch error: Get "http://192.0.2.1/_astats": ';
 const REFUSED = `${FETCH}dial tcp 192.0.2.1:80: connect: connection refused; bond0: not found in polled data`;
+const SERVICE_REFUSED = REFUSED.replace('error: ', 'error: health.service.url: ');
 const LOAD = 'loadavg too high (30.50 > 25.00)';
 
 describe('a status text is reworded with the cause first', () => {
@@ -36,12 +37,20 @@ describe('a status text is reworded with the cause first', () => {
       'connection refused, seen by emea; overloaded when it last answered',
     ],
     [
-      'available; last known state, no answer from amer',
-      'no answer to polls from amer; last known state: available',
+      'available; last known state, the cache does not answer amer',
+      'the cache does not answer, seen by amer; last known state: available',
     ],
     [
       `down from emea: ${UNMEASURED}${REFUSED}; serving on IPv4`,
       'no usable payload: connection refused; the service URL passes, seen by emea; serving on IPv4',
+    ],
+    [SERVICE_REFUSED, 'connection refused at health.service.url'],
+    [`down from emea: ${SERVICE_REFUSED}`, 'connection refused at health.service.url, seen by emea'],
+    ['health.service.url: bad HTTP status: 503', 'bad HTTP status: 503 at health.service.url'],
+    [`${FETCH}dial tcp: socket: too many open files`, 'too many open files'],
+    [
+      `${FETCH}net/http: HTTP/1.x transport connection broken: malformed HTTP response (x)`,
+      'malformed HTTP response (x)',
     ],
     ['available; bond0: maximum bandwidth exceeded', 'maximum bandwidth exceeded: interface bond0'],
     ['available; bond0: not found in polled data', 'not found in polled data: interface bond0'],
@@ -146,7 +155,7 @@ it('a state that nobody can confirm is called the last known one, once', () => {
   assert.equal(reasonOf({ ...cache, reason: 'REPORTED - available' }), 'last known state: available');
   assert.equal(
     reasonOf({ ...cache, reason: 'REPORTED - available; last known state, no answer from amer' }),
-    'no answer to polls from amer; last known state: available',
+    'the cache does not answer, seen by amer; last known state: available',
   );
 });
 

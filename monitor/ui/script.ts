@@ -21,6 +21,7 @@ import {
   changeColumns,
   csvText,
   memberColumns,
+  outageColumns,
   saveCsv,
   serviceColumns,
   trendColumns,
@@ -32,6 +33,7 @@ import { othersOf, pollersOf, sortedGroups } from './page/groups.ts';
 import { showGroups } from './page/groups-view.ts';
 import { needsWeek, pointsIn, showRecentTraffic, showTrends } from './page/history-charts.ts';
 import { Failures, LiveEvents, monitorNow, Reader } from './page/monitor-api.ts';
+import { OutagesView } from './page/outages-view.ts';
 import { Navigation, writeState } from './page/page-state.ts';
 import { countServices, ServicesView } from './page/services-view.ts';
 import { setAlertmanager } from './page/silence.ts';
@@ -83,6 +85,7 @@ const cachegroups = new CachegroupsView({
   pollerOf,
   onSort: (key) => navigation.sort('cachegroupSort', 'cachegroupDescending', key),
 });
+const outages = new OutagesView();
 const caches = new CachesPanel({
   navigate,
   onSort: sortBy,
@@ -125,6 +128,7 @@ function show() {
   services.filter(state);
   cachegroups.filter(state);
   events.filter(state);
+  outages.filter(state);
   drawGroups();
   if (state.view === 'trends') trendsReader.refreshIfRunning();
   weekReader.follow(state.view === 'trends' && needsWeek(state.range));
@@ -274,6 +278,7 @@ const tables = {
     ),
   cachegroups: () => csvText(cachegroupColumns, cachegroups.picked),
   events: async () => csvText(changeColumns, await events.changes()),
+  outages: () => csvText(outageColumns, outages.picked),
   trends: () => csvText(trendColumns, pointsIn(shownTrend(), navigation.state.range)),
 };
 for (const [name, textOf] of Object.entries(tables)) {

@@ -53,14 +53,14 @@ it('a range that starts before the history says so', () => {
   assert.match(coverage('02:00', '03:00').text, /^Nothing is known about the chosen time/);
 });
 
-it('a range says when nothing was recorded', () => {
+it('a range names its gaps', () => {
   const gaps = [
     [at('01:00'), at('01:05')],
     [at('02:00'), at('06:00')],
     [at('07:00:00'), at('07:00:20')],
   ] as const;
   const text = (from: string) => gapsText(gaps, { fromMs: at(from), toMs: null });
-  const night = 'Nothing was recorded from 29 Dec 02:00:00 to 29 Dec 06:00:00 UTC';
+  const night = 'The state of the caches is unknown from 29 Dec 02:00:00 to 29 Dec 06:00:00 UTC';
   assert.deepEqual(['00:00', '03:00', '06:30'].map(text), [
     `${night}, and in 1 shorter period.`,
     `${night}.`,

@@ -1,16 +1,20 @@
 /** Types that the web UI's modules share. This file is not sent to the browser. */
 
+import type { Outages } from '../history/outages.ts';
+import type { Routers } from '../history/router-activity.ts';
 import type { Usage } from '../serve/web-ui/usage.ts';
 import type { Pickable, Since, SortKey } from './cache-types.ts';
 
 export type { Protection } from '../health/protection.ts';
 export type { Change, ChangeKind, SubjectKind } from '../history/change-log.ts';
 export type { Incident } from '../history/incidents.ts';
+export type { FailedCache } from '../history/outages.ts';
 export type { CachePoint, CdnPoint } from '../history/trends.ts';
 export type { Limit } from '../serve/web-ui/limits.ts';
 export type * from './cache-types.ts';
 
-export type ViewName = 'caches' | 'services' | 'groups' | 'events' | 'trends' | 'cachegroups' | 'routes';
+export type ViewName =
+  'caches' | 'services' | 'groups' | 'events' | 'outages' | 'trends' | 'cachegroups' | 'routes';
 
 export type CachegroupSortKey =
   'condition' | 'name' | 'caches' | 'kbps' | 'capacity' | 'use' | 'survival' | 'polledBy';
@@ -64,6 +68,8 @@ export interface PageState extends CacheFilter {
   /** The id of the expanded incident, or empty. */
   incident: string;
   range: TrendRange;
+  outageRange: '7d' | '24h';
+  outageSort: 'outages' | 'downtime';
   help: boolean;
   /** The name of the cache whose details are open, or empty. */
   cache: string;
@@ -96,12 +102,17 @@ export interface Overview {
   alertmanagerUrl: string | null;
   bandwidthKbps: number;
   capacityKbps: number;
-  /** Older monitors lack these four. */
+  /** Older monitors lack the rest. */
+  routers?: Routers;
+  failedPolls?: string | null;
   unconfirmed?: number;
   usage?: Usage;
   heldSnapshot?: { dateMs: number | null; sinceMs: number; untilMs: number | null; reason: string } | null;
   refusedSnapshot?: { sinceMs: number; reason: string } | null;
 }
+
+/** `/api/outages`. */
+export type OutagesDocument = Outages & { historyFromMs: number | null };
 
 /** An element of `/api/delivery-services`. */
 export interface DeliveryService {
@@ -141,6 +152,8 @@ export interface GroupMember {
   since?: Since | null;
   /** The reason why its last response was unusable. */
   error?: string | null;
+  /** Set if it announced a clean stop before it became silent. */
+  isStopped?: true;
 }
 
 export interface MonitorGroup {

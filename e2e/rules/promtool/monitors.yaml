@@ -184,8 +184,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
-              summary: tm-1 cannot reach the caches.
-              description: No cache of CDN cdn1 answers tm-1, so it answers 503 to data routes.
+              summary: No cache answers tm-1.
+              description: Either all caches of CDN cdn1 are down, or tm-1 is cut off from them. It answers 503 to data routes.
               runbook: docs/runbooks/TrafficMonitorCutOff.md
               web_ui: "#groups"
       - { eval_time: 30m, alertname: TrafficMonitorCutOff, exp_alerts: [] }

@@ -83,9 +83,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} cannot reach the caches."
+          summary: No cache answers {{ $labels.instance }}.
           description: >-
-            No cache of CDN {{ $labels.cdn }} answers {{ $labels.instance }}, so it answers 503 to data routes.
+            Either all caches of CDN {{ $labels.cdn }} are down, or {{ $labels.instance }} is cut off from them. It
+            answers 503 to data routes.
           runbook: docs/runbooks/TrafficMonitorCutOff.md
           web_ui: "#groups"
 

@@ -215,7 +215,9 @@ export class OwnNetwork {
     if (!isCatchingUp) this.#catchUpUntilMs = NEVER;
     return (
       this.#silenceReason(nowMs) ??
-      (isCatchingUp ? 'this monitor was cut off and has not yet asked all caches and groups again' : null)
+      (isCatchingUp
+        ? 'caches answer again, but this monitor has not yet asked all of them and all groups'
+        : null)
     );
   }
 
@@ -232,7 +234,7 @@ export class OwnNetwork {
     const silenceMs = nowMs - this.#reachedMs;
     if (!this.#usesNetwork || silenceMs <= maxSilenceMs(this.#rules)) return null;
     const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';
-    return `this monitor is cut off from the caches: none has answered it ${since}`;
+    return `no cache has answered ${since}: either all are down, or this monitor is cut off from the caches`;
   }
 }
 

@@ -45,9 +45,12 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
       cause: checkPoll(monitored, { kind: 'error', reason: errorOf(failure), ...(second && { second }) }),
     });
   if (row === 'unknown')
-    return withText(`${statusText(by.verdict)}; last known state, no answer from ${groupsOf(failures)}`, {
-      isLastState: true,
-    });
+    return withText(
+      `${statusText(by.verdict)}; last known state, the cache does not answer ${groupsOf(failures)}`,
+      {
+        isLastState: true,
+      },
+    );
   if (!isAnswer(by)) {
     if (by.observer.isOlder && by.isScheduled) return plain;
     const first = failures.find((one) => one.isScheduled && isServing(one) === isServing(by)) ?? by;

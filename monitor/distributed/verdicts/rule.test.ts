@@ -295,7 +295,7 @@ describe('the published status', () => {
       'a last state',
       published([cFailed, bFailed], { ...OVERDUE, isWitness: () => false }),
       true,
-      'REPORTED - available; last known state, no answer from b, c',
+      'REPORTED - available; last known state, the cache does not answer b, c',
     ],
   ];
   for (const [what, result, isAvailable, text] of cases) {

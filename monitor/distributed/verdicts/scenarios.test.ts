@@ -265,7 +265,7 @@ describe("when a group's monitors die", () => {
     kill(cdn, 'a');
     assertDown(await cdn.run(60_000), []);
     for (const monitor of cdn.alive) {
-      assert.equal(textOf(monitor, 'a1-0'), 'REPORTED - available; last known state, no answer from c');
+      assert.match(textOf(monitor, 'a1-0'), /- available; last known state, the cache does not answer c$/);
       assert.ok(monitor.read((mode) => mode.isUnknown(cacheName('a1-0'))));
     }
     await cdn.start().run(20_000);

@@ -20,6 +20,23 @@ it('logs its own start and stop', () => {
   assert.deepEqual(lines, ['a started 0: version 1.2', 'a stopped 5: version 1.2']);
 });
 
+it("logs another monitor's stop once, passes it on, and forgets it at the next start", () => {
+  const [a, b, c] = [monitor('a', T), monitor('b', T - 90_000), monitor('c', T)];
+  b.starts.stopped(T + 1000);
+  for (const nowMs of [T + 1000, T + 6000]) {
+    a.starts.receiveStops(b.starts.stopRows(nowMs), nowMs + 200);
+    c.starts.receiveStops(a.starts.stopRows(nowMs + 200), nowMs + 400);
+  }
+  assert.deepEqual([a.lines, c.lines], [['b stopped 1200: version 1.2'], ['b stopped 1400: version 1.2']]);
+  assert.deepEqual(
+    [T + 9000, T + 600_000].map((ms) => a.starts.wasStopped('b', ms)),
+    [true, false],
+  );
+  a.starts.receive(monitor('b', T + 10_000).starts.rows(T + 11_000), T + 11_000);
+  a.starts.receiveStops(c.starts.stopRows(T + 12_000), T + 12_000);
+  assert.deepEqual([a.lines.length, a.starts.wasStopped('b', T + 13_000)], [2, false]);
+});
+
 it('logs a later start once, on its own clock, however late the reports arrive', () => {
   const { starts, lines } = monitor('a', T);
   starts.receive(monitor('b', T - 90_000).starts.rows(T + 1000), T + 1000);

@@ -27,12 +27,19 @@ const MAX_ROWS = 20;
 const MAX_MONITORS = 1000;
 const MAX_TEXT_LENGTH = 253;
 
-/** Writes the timeline's entries about this monitor's process, and about the starts of the others. */
+/** A monitor keeps serving for a while after its stop. Requests that fail within this time are explained by it. */
+const MAX_DRAIN_MS = 120_000;
+
+/** Both times are on this monitor's clock. */
+type KnownRun = MonitorRun & { readonly timeMs: number; readonly stoppedMs?: number };
+
+/** Writes the timeline's entries about the starts and clean stops of this monitor and the others. */
 export class MonitorStarts {
   readonly #own: MonitorRun;
   readonly #add: (change: NewChange) => void;
-  /** The latest run of each monitor, least recently reported first. `timeMs` is on this monitor's clock. */
-  readonly #known = new Map<string, MonitorRun & { readonly timeMs: number }>();
+  /** The latest run of each monitor, least recently reported first. */
+  readonly #known = new Map<string, KnownRun>();
+  #stoppedMs: number | undefined;
 
   constructor(own: MonitorRun, add: (change: NewChange) => void) {
     this.#own = own;
@@ -44,21 +51,44 @@ export class MonitorStarts {
   }
 
   stopped(timeMs: number): void {
+    this.#stoppedMs = timeMs;
     this.#log('stopped', this.#own, timeMs);
   }
 
   /** Returns this monitor's start, and the recent ones of others. */
   rows(nowMs: number, maxAgeMs = RELAY_MS): StartRow[] {
     const recent = [...this.#known.values()].filter(({ timeMs }) => nowMs - timeMs < maxAgeMs);
-    return [{ ...this.#own, timeMs: this.#own.startedMs }, ...recent.sort((a, b) => b.timeMs - a.timeMs)]
-      .slice(0, MAX_ROWS)
-      .map(({ name, startedMs, timeMs, version, site }) => [
-        name,
-        startedMs,
-        Math.max(0, Math.round(nowMs - timeMs)),
-        version,
-        site,
-      ]);
+    const own = { ...this.#own, timeMs: this.#own.startedMs };
+    return rowsOf([own, ...recent.sort((a, b) => b.timeMs - a.timeMs)], nowMs);
+  }
+
+  /** Returns the recent stops, this monitor's first. The age in a row is that of the stop. */
+  stopRows(nowMs: number): StartRow[] {
+    const runs = [{ ...this.#own, stoppedMs: this.#stoppedMs }, ...this.#known.values()];
+    const stops = runs.flatMap(({ stoppedMs, ...run }) =>
+      stoppedMs !== undefined && nowMs - stoppedMs < RELAY_MS ? [{ ...run, timeMs: stoppedMs }] : [],
+    );
+    return rowsOf(stops, nowMs);
+  }
+
+  /** Takes another monitor's `stopRows`. */
+  receiveStops(rows: unknown, nowMs: number): void {
+    for (const [name, startedMs, ageMs, version, site] of validRows(rows)) {
+      const [run, stoppedMs] = [{ name, startedMs, version, site }, nowMs - ageMs];
+      const known = this.#known.get(keyOf(run));
+      const isOver =
+        known?.startedMs === startedMs ? known.stoppedMs !== undefined : (known?.timeMs ?? 0) > stoppedMs;
+      if (isOver || keyOf(run) === keyOf(this.#own)) continue;
+      const timeMs = known?.startedMs === startedMs ? known.timeMs : Math.min(startedMs, stoppedMs);
+      this.#keep({ ...run, timeMs, stoppedMs });
+      this.#log('stopped', run, stoppedMs);
+    }
+  }
+
+  /** Returns true if a clean stop explains why a monitor of this site has not answered since this time. */
+  wasStopped(name: string, silentMs: number): boolean {
+    const stoppedMs = this.#known.get(keyOf({ name, site: this.#own.site }))?.stoppedMs;
+    return stoppedMs !== undefined && Math.abs(silentMs - stoppedMs) < MAX_DRAIN_MS;
   }
 
   /**
@@ -66,8 +96,7 @@ export class MonitorStarts {
    * must not fail its report.
    */
   receive(rows: unknown, arrivedMs: number, sentMs = arrivedMs): void {
-    if (!Array.isArray(rows)) return;
-    for (const [name, startedMs, ageMs, version, site] of rows.slice(0, MAX_ROWS).filter(isStartRow)) {
+    for (const [name, startedMs, ageMs, version, site] of validRows(rows)) {
       // If the clocks agree, all monitors record the same time, however slow the request was.
       const timeMs = Math.max(sentMs - ageMs, Math.min(startedMs, arrivedMs - ageMs));
       this.#record({ name, startedMs, version, site }, Math.round(timeMs));
@@ -83,17 +112,20 @@ export class MonitorStarts {
   }
 
   #record(run: MonitorRun, timeMs: number): void {
-    if (run.name === this.#own.name && run.site === this.#own.site) return;
-    const key = JSON.stringify([run.site, run.name]);
-    const known = this.#known.get(key);
+    if (keyOf(run) === keyOf(this.#own)) return;
+    const known = this.#known.get(keyOf(run));
     // A third monitor may still pass on an earlier run.
     const isNew = known === undefined || (known.startedMs !== run.startedMs && timeMs > known.timeMs);
-    this.#known.delete(key);
-    this.#known.set(key, isNew ? { ...run, timeMs } : known);
-    if (this.#known.size > MAX_MONITORS) this.#known.delete(this.#known.keys().next().value ?? '');
+    this.#keep(isNew ? { ...run, timeMs } : known);
     // The monitor whose history this one inherits may not have heard of a recent start yet.
     const isRecent = timeMs >= this.#own.startedMs - RELAY_MS;
     if (isNew && (known !== undefined || isRecent)) this.#log('started', run, timeMs);
+  }
+
+  #keep(run: KnownRun): void {
+    this.#known.delete(keyOf(run));
+    this.#known.set(keyOf(run), run);
+    if (this.#known.size > MAX_MONITORS) this.#known.delete(this.#known.keys().next().value ?? '');
   }
 
   #log(kind: 'started' | 'stopped', { name, version, site }: MonitorRun, timeMs: number): void {
@@ -103,6 +135,22 @@ export class MonitorStarts {
     this.#add({ timeMs, subject: 'monitor', name, cachegroup: null, kind, reason: reason || 'new process' });
   }
 }
+
+const keyOf = ({ site, name }: Pick<MonitorRun, 'site' | 'name'>): string => JSON.stringify([site, name]);
+
+const rowsOf = (runs: readonly KnownRun[], nowMs: number): StartRow[] =>
+  runs
+    .slice(0, MAX_ROWS)
+    .map(({ name, startedMs, timeMs, version, site }) => [
+      name,
+      startedMs,
+      Math.max(0, Math.round(nowMs - timeMs)),
+      version,
+      site,
+    ]);
+
+const validRows = (rows: unknown): StartRow[] =>
+  Array.isArray(rows) ? rows.slice(0, MAX_ROWS).filter(isStartRow) : [];
 
 const isText = (value: unknown): boolean => typeof value === 'string' && value.length <= MAX_TEXT_LENGTH;
 

@@ -42,11 +42,11 @@ export function monitor() {
 export const START_MS = Date.UTC(2026, 0, 5);
 
 /** A monitor whose history is recorded once a minute. All times are seconds after `START_MS`. */
-export function watcher(name: string) {
+export function watcher(name: string, firstSecond = 0) {
   const made = monitor();
   const { history, combined, states } = made;
   const ms = (second: number): number => START_MS + second * 1000;
-  let clock = 0;
+  let clock = firstSecond;
   const record = (): void => {
     const values = () => ({ kbps: 1000, loadAverage: 0.5 });
     history.watched.watch(ms(clock));
@@ -86,10 +86,18 @@ export function watcher(name: string) {
       if (state === 'up') recordGood(states, EDGE, ms(second));
       else recordError(states, EDGE, ms(second), 'refused');
     },
-    inherit: (text: readonly string[]): void => {
-      const reader = new HistoryReader({ cdn: 'cdn', self: name, latestMs: ms(clock + 60), caches: 2 });
+    inherit: (text: readonly string[], isEarlierRun = false): void => {
+      const latestMs = isEarlierRun ? Number.POSITIVE_INFINITY : ms(clock + 60);
+      const reader = new HistoryReader({ cdn: 'cdn', self: name, latestMs, caches: 2 });
       for (const line of text) reader.read(line);
-      finish(history.inherit(reader.end().data, combined, ms(clock)));
+      finish(history.inherit(reader.end().data, combined, ms(clock), isEarlierRun));
+    },
+    /** Sets the clock, as the recorder sees it. */
+    jump: (second: number): void => {
+      history.pause();
+      clock = second;
+      record();
+      history.expire(combined, ms(clock));
     },
     /** The changes of `edge-1` in the CDN-wide list. */
     changes: (): string[] =>
@@ -117,7 +125,7 @@ export function veteran() {
 }
 
 export function started(second: number, state: 'up' | 'down', name = 'new') {
-  const tm = watcher(name);
+  const tm = watcher(name, second);
   tm.sees(second, state);
   tm.open(second + 1);
   return tm;

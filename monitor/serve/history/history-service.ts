@@ -34,7 +34,7 @@ export class HistoryService {
       log,
       now: Date.now,
     });
-    const recorder = new HistoryRecorder(served);
+    const recorder = new HistoryRecorder(served, log);
     const tick = async (): Promise<void> => {
       recorder.record(Date.now(), monotonicNow());
       await this.#keeper.tick(monotonicNow());

@@ -2,6 +2,7 @@ import { requestProblem } from '../../../common/http/connections.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
+import { dateText } from '../../history/causes/texts.ts';
 import { type Caches, type CdnHistory, OVERLAP_MS } from '../../history/cdn-history.ts';
 import { HistoryReader, historyLines, NoHistoryError } from '../../history/history-format.ts';
 import { WatchedTime } from '../../history/watched-time.ts';
@@ -78,11 +79,15 @@ export class HistoryKeeper {
 
   /** Starts what is due at this monotonic time. Resolves when that is done. */
   async tick(nowMs: number): Promise<void> {
-    const { history, cdn, isShortOfCpu } = this.#options;
+    const { history, cdn, isShortOfCpu, now } = this.#options;
     const { watched } = history;
     if (cdn() === null) return;
     this.#firstTickMs ??= nowMs;
-    if (!watched.isWatching) this.#gap = { fromMs: this.#gap?.fromMs ?? watched.lastMs, round: 0, nextMs: 0 };
+    if (!watched.isWatching) {
+      const fromMs = this.#gap?.fromMs ?? watched.lastMs;
+      // A clock that was set back leaves no hint at what is missing.
+      this.#gap = { fromMs: fromMs > now() ? 0 : fromMs, round: 0, nextMs: 0 };
+    }
     const isOverdue = nowMs - this.#firstTickMs >= LOAD_WAIT_MS;
     if (this.#loading === null && (watched.isWatching || isOverdue)) {
       this.#loading = this.#load();
@@ -124,14 +129,19 @@ export class HistoryKeeper {
   }
 
   async #load(): Promise<void> {
-    const { log } = this.#options;
+    const { log, now } = this.#options;
     const file = this.#file;
     try {
       const lines = file === null ? null : await readHistoryFile(file);
       if (lines !== null) {
-        const { isComplete, watched } = await this.#inherit(lines);
-        if (this.#gap !== null && isComplete) this.#gap.fromMs = watched.lastMs;
+        const { isComplete, watched } = await this.#inherit(lines, true);
+        if (this.#gap !== null && isComplete) this.#gap.fromMs = watched.endBefore(now());
         log.info(`read the history in ${file}`);
+        const endMs = watched.periods.at(-1)?.[1] ?? 0;
+        if (endMs > now() + CLOCK_SLACK_MS)
+          log.warning(
+            `the history in ${file} ends in the future, at ${dateText(endMs)}: this clock is or was wrong; all entries are kept; check the time synchronization`,
+          );
       }
     } catch (error) {
       log.warning(
@@ -210,18 +220,21 @@ export class HistoryKeeper {
   }
 
   /** Takes nothing unless the whole text is valid. */
-  async #inherit(lines: AsyncIterable<string>): Promise<{ isComplete: boolean; watched: WatchedTime }> {
+  async #inherit(
+    lines: AsyncIterable<string>,
+    isEarlierRun = false,
+  ): Promise<{ isComplete: boolean; watched: WatchedTime }> {
     const { history, caches, cdn, groups, isTrafficOpsReachable, now } = this.#options;
     const self = this.#options.self();
     const reader = new HistoryReader({
       cdn: cdn() ?? '',
       self,
-      latestMs: now() + CLOCK_SLACK_MS,
+      latestMs: isEarlierRun ? Number.POSITIVE_INFINITY : now() + CLOCK_SLACK_MS,
       caches: caches.sorted.length,
     });
     for await (const line of lines) await this.#slicer.run(oneStep(() => reader.read(line)));
     const { head, data } = reader.end();
-    await this.#slicer.run(history.inherit(data, caches, now()));
+    await this.#slicer.run(history.inherit(data, caches, now(), isEarlierRun));
     history.logRecoveries(working(self, groups(), isTrafficOpsReachable()), now());
     return { isComplete: head.isComplete, watched: new WatchedTime(data.watched) };
   }

@@ -156,7 +156,7 @@ function dataHandler(route: Route, options: DataOptions): DataHandler {
       logError(url, closed);
       endConnection(response);
       sendText(response, 503, 'Service Unavailable');
-      count(503, url, request.headers['user-agent']);
+      count(503, url, request);
       return;
     }
     const finish = (reply: Reply): void => {
@@ -164,7 +164,7 @@ function dataHandler(route: Route, options: DataOptions): DataHandler {
       if (reply.status === 503) endConnection(response);
       send(request, response, reply, errorLogger(url, options));
       // `send` may have responded 304. If it responds later, only `reply` has the right status by now.
-      count(response.statusCode === 304 ? 304 : reply.status, url, request.headers['user-agent']);
+      count(response.statusCode === 304 ? 304 : reply.status, url, request);
     };
     const make: MakeReply = () => replyOf(route, url, options);
     const reply =

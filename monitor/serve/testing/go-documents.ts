@@ -290,5 +290,6 @@ export const otherRoutes: Readonly<Record<string, string>> = {
   '/api/incidents': 'not in Go',
   '/api/changes': 'not in Go',
   '/api/trends': 'not in Go',
+  '/api/outages': 'not in Go',
   '/api/openapi.json': 'not in Go',
 };

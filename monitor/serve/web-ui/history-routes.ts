@@ -1,32 +1,52 @@
+import { DAY_MS } from '../../history/availability.ts';
+import { rankOutages } from '../../history/outages.ts';
+import { WEEK_MS } from '../../history/watched-time.ts';
 import type { Route } from '../http/app.ts';
 import type { BodySource, CachedResponse } from '../http/cached-response.ts';
 import { json, textError } from '../http/reply.ts';
 import type { Served } from '../served.ts';
-import { changesReply, incidentsReply, latestIncidents, trendsText, weekTrendsText } from './history.ts';
+import { changesReply, incidentsReply, latestIncidents } from './history.ts';
 
 type Cached = (revision: () => number, build: BodySource['build']) => CachedResponse;
 
 /** Returns the routes for the history of the whole CDN. `version` is that of the web UI's tables. */
-export function historyRoutes({ cdnHistory }: Served, cached: Cached, version: () => number): Route[] {
+export function historyRoutes(
+  { cdnHistory, combined }: Served,
+  cached: Cached,
+  version: () => number,
+): Route[] {
   const incidents = cached(version, () => latestIncidents(cdnHistory));
-  const trendsBody = (text: typeof trendsText): CachedResponse =>
+  const trends = (range: '6h' | '7d'): CachedResponse =>
     cached(
       () => cdnHistory.trends.revision,
-      () => text(cdnHistory.trends),
+      () => JSON.stringify(cdnHistory.trends.ofCdn(range, Date.now())),
     );
-  const ranges = new Map([
-    ['6h', trendsBody(trendsText)],
-    ['7d', trendsBody(weekTrendsText)],
-  ]);
+  const outages = (spanMs: number): CachedResponse =>
+    cached(version, () =>
+      JSON.stringify({
+        ...rankOutages(cdnHistory, combined, spanMs, Date.now()),
+        historyFromMs: cdnHistory.fromMs,
+      }),
+    );
   const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
   return [
     open('/api/incidents', ({ query }) =>
       query.size === 0 ? json(incidents.current()) : incidentsReply(query, cdnHistory),
     ),
     open('/api/changes', ({ query }) => changesReply(query, cdnHistory)),
-    open('/api/trends', ({ query }) => {
-      const body = ranges.get(query.get('range')?.[0] || '6h');
-      return body === undefined ? textError(400, '"range" must be "6h" or "7d"') : json(body.current());
-    }),
+    open('/api/trends', byRange({ '6h': trends('6h'), '7d': trends('7d') })),
+    open('/api/outages', byRange({ '7d': outages(WEEK_MS), '24h': outages(DAY_MS) })),
   ];
+}
+
+/** Serves the body that the parameter `range` names, or the first. */
+function byRange(bodies: Readonly<Record<string, CachedResponse>>): Route['answer'] {
+  const ranges = new Map(Object.entries(bodies));
+  const [first = '', second] = ranges.keys();
+  return ({ query }) => {
+    const body = ranges.get(query.get('range')?.[0] || first);
+    return body === undefined
+      ? textError(400, `"range" must be "${first}" or "${second}"`)
+      : json(body.current());
+  };
 }

@@ -7,7 +7,6 @@ import {
   hasWords,
   NO_FILTER,
 } from '../../history/incidents.ts';
-import { CDN_STEP_MS, type Trends, WEEK_STEP_MS } from '../../history/trends.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
@@ -15,7 +14,10 @@ import type { Query } from '../http/url.ts';
 type History = Pick<CdnHistory, 'log' | 'fromMs' | 'watched'>;
 
 /** Distinguishes a calm period from an unobserved one. */
-const coverageOf = ({ fromMs, watched }: History) => ({ historyFromMs: fromMs, historyGaps: watched.gaps });
+const coverageOf = ({ fromMs, watched }: History) => ({
+  historyFromMs: fromMs,
+  historyGaps: watched.gapsBefore(Date.now()),
+});
 
 const DEFAULT_INCIDENTS = 100;
 const MAX_INCIDENTS = 2000;
@@ -53,12 +55,6 @@ export const changesReply = (query: Query, history: History): Reply =>
     count: changes.length,
     items: changes.slice(0, limit ?? changes.length),
   }));
-
-/** `/api/trends`: the points of the whole CDN, oldest first. */
-export const trendsText = ({ points }: Trends): string => JSON.stringify({ stepMs: CDN_STEP_MS, points });
-
-export const weekTrendsText = ({ weekPoints }: Trends): string =>
-  JSON.stringify({ stepMs: WEEK_STEP_MS, points: weekPoints });
 
 interface ListQuery {
   readonly filter: ChangeFilter;

@@ -4,6 +4,8 @@ import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import { cdnFileName, type Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import type { Routers } from '../../history/router-activity.ts';
+import { failedPolls } from '../failed-polls.ts';
 import { type Identity, versionText } from '../identity.ts';
 import type { MarksOf } from '../protection-marks.ts';
 import type { Usage } from './usage.ts';
@@ -19,6 +21,7 @@ export interface Overview {
   /** The reason why routers get no combined states, or null if they do. */
   readonly quorumProblem: string | null;
   readonly healthIntervalMs: number;
+  readonly routers: Routers;
   readonly nowMs: number;
 }
 
@@ -46,6 +49,8 @@ export interface CacheCounts extends Pick<CountedCaches, 'bandwidthKbps' | 'capa
   readonly protection: Readonly<Record<'kept' | 'held' | 'outliers', number>>;
   /** The age of the last poll or received verdict when the caches were counted, or null if there was none. */
   readonly lastResultAgeMs: number | null;
+  /** What this monitor's polls return if all of them fail, otherwise null. */
+  readonly failedPolls: string | null;
 }
 
 /**
@@ -55,6 +60,9 @@ export interface CacheCounts extends Pick<CountedCaches, 'bandwidthKbps' | 'capa
  */
 export function overviewText(source: Overview, counts: CacheCounts): string {
   const { identity, settings, snapshot, trafficOps } = source;
+  // In distributed mode, a cache is down only if this monitor's network is known to work.
+  const areFailuresInDoubt =
+    source.gateClosedReason !== null || (!settings.monitor.distributedPolling && counts.caches.down > 0);
   return JSON.stringify({
     monitor: source.monitor,
     version: versionText(identity),
@@ -81,7 +89,9 @@ export function overviewText(source: Overview, counts: CacheCounts): string {
     ...rejectedSnapshots(trafficOps),
     pollTimeoutMs: settings.monitor.httpTimeoutMs,
     alertmanagerUrl: settings.monitor.alertmanagerUrl,
+    routers: source.routers,
     ...counts,
+    failedPolls: areFailuresInDoubt ? counts.failedPolls : null,
   });
 }
 
@@ -115,7 +125,17 @@ export function countCaches(source: CountedCaches): CacheCounts {
     else caches.outOfService++;
   }
   const lastResultAgeMs = lastResultMs === 0 ? null : Math.max(0, Math.round(nowMs - lastResultMs));
-  return { caches, disputed, unconfirmed, protection, lastResultAgeMs, bandwidthKbps, capacityKbps, usage };
+  return {
+    caches,
+    disputed,
+    unconfirmed,
+    protection,
+    lastResultAgeMs,
+    failedPolls: failedPolls(source.caches),
+    bandwidthKbps,
+    capacityKbps,
+    usage,
+  };
 }
 
 /** Returns the local time of the last poll or received verdict, or 0 if there was none. */

@@ -1,4 +1,5 @@
 import { cacheName } from '../../../common/ids.ts';
+import { monotonicNow } from '../../../common/time.ts';
 import { type CacheState, upFromOf } from '../../health/cache-state.ts';
 import { statusText } from '../../health/status-text.ts';
 import { isFamilyDown } from '../../peers/lost-family.ts';
@@ -122,6 +123,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         gateClosedReason: served.gateClosedReason(),
         quorumProblem: served.peering.quorumProblem(),
         healthIntervalMs: served.healthIntervalMs(),
+        routers: served.routers.summary(monotonicNow()),
         nowMs: Date.now(),
       },
       counts,

@@ -341,6 +341,7 @@ describe('the overview', () => {
   const document = (changes: Partial<Overview & CountedCaches> = {}) =>
     JSON.parse(
       overview({
+        routers: { ageMs: null, monitor: null, addresses: { count: 0, first: [] } },
         identity: {
           version: '1.2.3',
           gitRevision: '0123456789',

@@ -8,20 +8,33 @@ const DAY_MS = 86_400_000;
 /** A period counts as covered despite gaps of this share, such as restarts. */
 const GAP_SHARE = 0.01;
 
+/** Returns the availability. If the state was unknown for a while, it is a range that begins with the worst case. */
+export function shareText({ share, outages, watchedMs, unknownMs = 0 }: Availability) {
+  if (share === null) return '–';
+  // Rounding down keeps a cache with an outage below 100 %.
+  const text = (value: number, isPerfect: boolean) =>
+    isPerfect ? '100' : (Math.min(9999, Math.floor(value * 10_000 + 1e-6)) / 100).toFixed(2);
+  const best = text(share, share === 1 && outages === 0);
+  const worst = unknownMs < 1000 ? best : text((share * watchedMs) / (watchedMs + unknownMs), false);
+  return `${worst === best ? '' : `${worst}–`}${best} %`;
+}
+
 /**
  * Returns the share of the time, the outages, and a remark if only part of the period is known.
  * @param isDown true if the cache is down now, which the history may not have yet
  */
 export function availabilityTexts(availability: Availability, periodMs: number, isDown: boolean) {
-  const { share, downMs, watchedMs } = availability;
-  if (share === null) return { share: '–', outages: 'no history in service', coverage: '' };
+  const { share, downMs, watchedMs, unknownMs = 0 } = availability;
+  const unknown = unknownMs < 1000 ? '' : `unknown for ${duration(unknownMs)}`;
+  if (share === null) return { share: '–', outages: unknown || 'no history in service', coverage: '' };
   const outages = Math.max(availability.outages, isDown || downMs > 0 ? 1 : 0);
-  // Rounding down keeps a cache with an outage below 100 %.
-  const hundredths = Math.min(outages > 0 ? 9999 : 10_000, Math.floor(share * 10_000 + 1e-6));
+  const none = unknown === '' ? 'no outage' : 'no known outage';
+  const known = outages === 0 ? none : `${plural(outages, 'outage')}, down for ${duration(downMs)}`;
+  const coveredMs = watchedMs + unknownMs;
   return {
-    share: `${hundredths === 10_000 ? 100 : (hundredths / 100).toFixed(2)} %`,
-    outages: outages === 0 ? 'no outage' : `${plural(outages, 'outage')}, down for ${duration(downMs)}`,
-    coverage: watchedMs < periodMs * (1 - GAP_SHARE) ? `covers only ${duration(watchedMs)}` : '',
+    share: shareText({ ...availability, outages }),
+    outages: [known, unknown].filter(Boolean).join(', '),
+    coverage: coveredMs < periodMs * (1 - GAP_SHARE) ? `covers only ${duration(coveredMs)}` : '',
   };
 }
 

@@ -58,7 +58,7 @@ export class CacheTable {
       hasNewNames ||= known === undefined;
       const status = String(cell(row, 'status'));
       const condition = conditionOf(cell(row, 'state'), status);
-      const own = cell(row, 'own');
+      const own = cell(row, 'own') ?? null;
       const keptBy = cell(row, 'keptBy') ?? null;
       const typicalErrorShare = cell(row, 'typicalErrorShare') ?? null;
       const isOverruled = keptBy === null && own !== null && own !== (condition === 'available');

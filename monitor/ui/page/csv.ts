@@ -1,8 +1,17 @@
 /** Exports tables as CSV files (RFC 4180). */
-import type { Cache, CdnPoint, Change, DeliveryService, GroupMember, MonitorGroup } from '../types.ts';
+import type {
+  Cache,
+  CdnPoint,
+  Change,
+  DeliveryService,
+  FailedCache,
+  GroupMember,
+  MonitorGroup,
+} from '../types.ts';
 import { type Cachegroup, knownCapacity } from './cachegroups.ts';
 import { survivalOf, useOf, useOfCache } from './capacity.ts';
 import { element } from './dom.ts';
+import { visible } from './format.ts';
 import { healthOf, stateOf } from './groups.ts';
 import { monitorNow } from './monitor-api.ts';
 import { conditionOfService } from './services-view.ts';
@@ -16,7 +25,7 @@ function cellText(cell: Cell) {
   if (typeof cell !== 'string') return String(cell ?? '');
   // Spreadsheets run a cell as a formula if it starts with one of these characters, even after spaces. Some
   // also split cells at a semicolon or tab, regardless of quotes. An apostrophe prevents both.
-  const text = cell.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'");
+  const text = visible(cell).replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'");
   return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
@@ -116,6 +125,17 @@ export const changeColumns: Columns<Change> = {
   incident: ({ incident }) => incident,
   details: ({ details }) => details?.join(' | '),
   'seen by': ({ seenBy }) => seenBy,
+};
+
+export const outageColumns: Columns<FailedCache> = {
+  cache: ({ name }) => name,
+  cachegroup: ({ cachegroup }) => cachegroup,
+  outages: ({ outages }) => outages,
+  'down (s)': ({ downMs }) => Math.ceil(downMs / 1000),
+  'unknown (s)': ({ unknownMs }) => Math.round(unknownMs / 1000),
+  availability: ({ share }) => share,
+  'last outage (UTC)': ({ lastOutage }) => csvTime(lastOutage?.timeMs),
+  reason: ({ lastOutage }) => lastOutage?.reason,
 };
 
 export const trendColumns: Columns<CdnPoint> = {

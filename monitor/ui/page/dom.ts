@@ -1,6 +1,7 @@
 /** Helpers to create and update DOM elements. Strings are always inserted as text, never as markup. */
 
 import { levelOfUse } from './capacity.ts';
+import { visible } from './format.ts';
 
 /** Returns an element that must exist. */
 export function byId(id: string) {
@@ -20,7 +21,7 @@ export function element<T extends keyof HTMLElementTagNameMap>(
 ): HTMLElementTagNameMap[T] {
   const created = document.createElement(tag);
   setAttributes(created, attributes);
-  created.append(...children);
+  created.append(...children.map((child) => (typeof child === 'string' ? visible(child) : child)));
   return created;
 }
 
@@ -39,13 +40,14 @@ export function svg(
 function setAttributes(created: Element, attributes: Record<string, string | number | boolean>) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === false) continue;
-    created.setAttribute(name, value === true ? '' : String(value));
+    setAttribute(created, name, value === true ? '' : String(value));
   }
 }
 
 /** Sets the text only if it differs, because every change forces a new layout. */
 export function setText(target: Element, text: string) {
-  if (target.textContent !== text) target.textContent = text;
+  const shown = visible(text);
+  if (target.textContent !== shown) target.textContent = shown;
 }
 
 /**
@@ -78,7 +80,8 @@ export function placeInOrder(target: Element, children: readonly Element[]) {
 }
 
 export function setAttribute(target: Element, name: string, value: string) {
-  if (target.getAttribute(name) !== value) target.setAttribute(name, value);
+  const shown = name === 'title' || name === 'aria-label' ? visible(value) : value;
+  if (target.getAttribute(name) !== shown) target.setAttribute(name, shown);
 }
 
 /** Makes a click on a table row follow the link in its header cell. */

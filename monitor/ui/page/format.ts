@@ -42,6 +42,10 @@ export function listOf(first: readonly string[], all: number = first.length) {
   return shown.join(', ') + (all > shown.length ? ` and ${count(all - shown.length)} more` : '');
 }
 
+/** Writes the characters that change the direction of text as escapes, so that a name or reason cannot disguise itself. */
+export const visible = (text: string) =>
+  text.replace(/\p{Bidi_Control}/gu, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
 /** The words of a search, in lower case. */
 export const wordsIn = (text: string) => text.toLowerCase().split(/\s+/).filter(Boolean);
 

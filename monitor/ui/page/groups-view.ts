@@ -1,12 +1,13 @@
 /** The Groups view: which monitors are live, which group polls what, and which handovers are in progress. */
 import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
-import { duration, lastingText } from './format.ts';
+import { duration, lastingText, visible } from './format.ts';
 import {
   addressOf,
   canOpenMembers,
   healthOf,
   homesOf,
+  lossOf,
   signOf,
   sortedGroups,
   stateOf,
@@ -47,8 +48,10 @@ export function showGroups(
   }
   const { group, revision, source, groups, handovers } = document;
   const revisionText = revision ? ` · revision ${revision}` : '';
-  byId('groups-head').textContent =
-    `This monitor belongs to group ${group}${revisionText} · assigned by ${sourceLabel(source)}`;
+  setText(
+    byId('groups-head'),
+    `This monitor belongs to group ${group}${revisionText} · assigned by ${sourceLabel(source)}`,
+  );
   replaceChanged(
     byId('groups-list'),
     sortedGroups(groups, sort).map((each) => {
@@ -122,7 +125,7 @@ function cardOf(
   const lasting =
     group.since == null
       ? ''
-      : `${group.reachable ? 'reachable' : 'lost'} for ${lastingText(group.since, monitorNow())}`;
+      : `${group.reachable ? 'reachable' : lossOf(group.members)} for ${lastingText(group.since, monitorNow())}`;
   let [all, available] = [0, 0];
   for (const cachegroup of group.cachegroups) {
     all += counts.get(cachegroup)?.all ?? 0;
@@ -166,7 +169,7 @@ function cardOf(
           name,
         );
         const home = homes.get(name);
-        if (home !== undefined) chip.append(` for ${home}`);
+        if (home !== undefined) chip.append(visible(` for ${home}`));
         if (down > 0) chip.append(element('b', {}, ` ${down} down`));
         chip.dataset['level'] = down > 0 ? 'some' : 'none';
         return chip;

@@ -41,8 +41,12 @@ export function stateOf(member: GroupMember, own: boolean) {
   if (sign !== 'silent') return sign === 'live' ? 'live' : 'not polled yet';
   if (member.error?.includes('its answer cannot be read')) return 'unreadable';
   // It responds, but not yet for long enough to get its share of the polls back.
-  return member.error === null ? 'recovering' : 'lost';
+  return member.error === null ? 'recovering' : lossOf([member]);
 }
+
+/** The word for monitors that do not answer. */
+export const lossOf = (members: readonly GroupMember[]) =>
+  members.length > 0 && members.every(({ isStopped }) => isStopped) ? 'stopped' : 'lost';
 
 /** Returns the other monitors in this monitor's group, whose verdicts it combines with its own. */
 export const peersOf = (document: MonitorGroups | null) =>

@@ -21,6 +21,8 @@ export const changeWords: Record<ChangeKind, { sign: string; word: string; condi
   failback: { sign: '←', word: 'failback', condition: 'available' },
   started: { sign: '●', word: 'started', condition: 'out' },
   stopped: { sign: '○', word: 'stopped', condition: 'out' },
+  'no-verdicts': { sign: '?', word: 'no verdicts', condition: 'down' },
+  resumed: { sign: '▲', word: 'resumed', condition: 'available' },
 };
 
 const nouns: Record<SubjectKind, string> = {

@@ -19,6 +19,7 @@ export const views: readonly ViewName[] = [
   'services',
   'groups',
   'events',
+  'outages',
   'trends',
   'cachegroups',
   'routes',
@@ -30,6 +31,7 @@ export const viewKeys: Readonly<Record<ViewName, string>> = {
   services: '2',
   groups: '3',
   events: '4',
+  outages: 'o',
   trends: '5',
   cachegroups: 'c',
   routes: '6',
@@ -116,6 +118,8 @@ export const initialState: Readonly<PageState> = {
   eventCache: '',
   incident: '',
   range: '6h',
+  outageRange: '7d',
+  outageSort: 'outages',
   cache: '',
   help: false,
 };
@@ -151,6 +155,8 @@ const parameters: readonly [
   ['eventCache', 'of'],
   ['incident', 'incident'],
   ['range', 'range', { values: trendRanges }],
+  ['outageRange', 'outage-range', { values: ['7d', '24h'] }],
+  ['outageSort', 'outage-sort', { values: ['outages', 'downtime'] }],
   ['cache', 'cache'],
   ['help', 'help', { flag: 'keys' }],
 ];

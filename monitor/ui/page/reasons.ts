@@ -20,14 +20,16 @@ const STATUS = /^([A-Z_]+) - /;
 const PROTECTION = /^(kept available: [^;]+|no longer kept available); /;
 const UNMEASURED = 'service URL passes, but no usable payload: ';
 const NOTE =
-  /; (?:last known state, no answer from ([^;]+)|reported by [^;]+|(?:overloaded|serving) on [^;]+)$/;
+  /; (?:last known state, (?:the cache does not answer|no answer from) ([^;]+)|reported by [^;]+|(?:overloaded|serving) on [^;]+)$/;
 const SECOND_OPINION =
   /^(?:([a-z ]+ when it last answered); )?down from ([^:]+?)(?:, up from ([^:]+)|, unhealthy from ([^:]+?) \((.+?)\))?: (.*)$/s;
 
 /** Applied in this order. The cache's name and URL are shown next to the reason or in its details. */
 const REWORDINGS: readonly (readonly [RegExp, string])[] = [
   [/^id \S+ url \S+ (?:fetch error: )?/, ''],
-  [/^(?:Get "[^"]*": )?(?:dial tcp ?\S*: )?(?:connect: |read: )?/, ''],
+  [/^health\.service\.url: ([^;]*)/, '$1 at health.service.url'],
+  [/^(?:Get "[^"]*": )?(?:dial tcp ?\S*: )?(?:connect: |read: |socket: )?/, ''],
+  [/^net\/http: (?:HTTP\/1\.x transport connection broken: )?/, ''],
   [/^context deadline exceeded \(Client\.Timeout exceeded[^)]*\)/, 'timeout waiting for a response'],
   [/^reading body: context deadline exceeded \([^)]*\)/, 'timeout reading the response'],
   // "Peer" means another monitor everywhere else.
@@ -65,7 +67,7 @@ export function readReason(status: string): Reason {
     const inner = readReason(text.slice(0, note.index));
     if (silent === undefined) return { ...inner, text: inner.text + ending };
     return {
-      text: `no answer to polls from ${silent}; last known state: ${inner.text}`,
+      text: `the cache does not answer, seen by ${silent}; last known state: ${inner.text}`,
       sightings: sightingsOf(silent, 'no answer'),
     };
   }

@@ -5,8 +5,9 @@ import type { MonitorGroups, Overview } from '../types.ts';
 import { FULL } from './capacity.ts';
 import { usePercent } from './capacity-texts.ts';
 import { byId, setAttribute, setText } from './dom.ts';
-import { count, plural } from './format.ts';
-import { healthOf, lostPeersOf } from './groups.ts';
+import { count, plural, visible } from './format.ts';
+import { healthOf, lossOf, lostPeersOf } from './groups.ts';
+import { haveRoutersStopped } from './routers.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
 
 /** The page is not live after this long without a response, which is two missed requests. */
@@ -50,7 +51,7 @@ export class StatusSigns {
     const isSilent = this.#failing.includes('api/overview');
     const silence = isSilent ? 'not answering' : this.#isPaused ? 'paused' : null;
     const { level, title } = summarizeStatus({ ...this.#known, silence });
-    if (document.title !== title) document.title = title;
+    if (document.title !== visible(title)) document.title = visible(title);
     setAttribute(byId('icon'), 'href', iconOf(level));
     setAttribute(byId('icon'), 'data-level', level);
     const isAnswering = this.#failing.length === 0 && Date.now() - this.#answeredMs < LIVE_MS;
@@ -86,12 +87,13 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
   if (silence !== null || overview === null) return status('unknown', [silence ?? '']);
   if (overview.snapshot === null) return status('unknown', ['no configuration']);
   if (hasNoResults(overview)) return status('unknown', ['no new polls']);
-  if (overview.closedBecause !== null) return status('unknown', ['not ready']);
+  if (overview.closedBecause !== null)
+    return overview.failedPolls ? status('bad', ['all polls fail']) : status('unknown', ['not ready']);
   const { caches, disputed, protection, quorumProblem, usingDummyTO, trafficOpsError } = overview;
   const { unconfirmed = 0 } = overview;
-  const deadGroups = groups?.groups.filter((group) => !group.site && healthOf(group) === 'dead').length ?? 0;
+  const deadGroups = groups?.groups.filter((group) => !group.site && healthOf(group) === 'dead') ?? [];
   const lostSites = lostSitesOf(groups).length;
-  const lostPeers = lostPeersOf(groups).length;
+  const lostPeers = lostPeersOf(groups);
   const [fullest] = overview.usage?.full.first ?? [];
   const full = fullest !== undefined && `${fullest.name} at ${usePercent(fullest.use)}`;
   const isFull = (fullest?.use ?? 0) >= FULL;
@@ -100,8 +102,10 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
     caches.down > 0 && `${count(caches.down)} down`,
     caches.all > 0 && caches.available === 0 && 'none available',
     isFull && full,
+    haveRoutersStopped(overview) && 'routers not asking',
     servicesDown > 0 && `${plural(servicesDown, 'service')} down`,
-    deadGroups > 0 && `${plural(deadGroups, 'group')} lost`,
+    deadGroups.length > 0 &&
+      `${plural(deadGroups.length, 'group')} ${lossOf(deadGroups.flatMap(({ members }) => members))}`,
     lostSites > 0 && `${plural(lostSites, 'site')} lost`,
   ].filter((words) => words !== false);
   const warnings = [
@@ -112,7 +116,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
     protection.kept > 0 && `${count(protection.kept)} kept`,
     protection.outliers > 0 && `${count(protection.outliers)} with 5xx`,
     disputed > 0 && `${count(disputed)} disputed`,
-    lostPeers > 0 && `${plural(lostPeers, 'peer')} lost`,
+    lostPeers.length > 0 && `${plural(lostPeers.length, 'peer')} ${lossOf(lostPeers)}`,
     (usingDummyTO || trafficOpsError !== null) && 'old snapshot',
     overview.heldSnapshot != null && 'snapshot held',
     overview.refusedSnapshot != null && 'snapshot refused',

@@ -4,11 +4,12 @@ import { FULL } from './capacity.ts';
 import { capacityTile, partialText, usePercent } from './capacity-texts.ts';
 import { byId, element, replaceChanged, setAttribute, setMeter, setText } from './dom.ts';
 import { bitRate, count, duration, moment, plural } from './format.ts';
-import { healthOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.ts';
+import { healthOf, lossOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.ts';
 import { monitorNow, setMonitorClock } from './monitor-api.ts';
 import type { NameSet } from './names.ts';
 import { linkToFullest } from './page-state.ts';
 import { withPeriod } from './reasons.ts';
+import { routersTile } from './routers.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
 import { snapshotNotice, snapshotTile } from './snapshot-texts.ts';
 import { hasNoResults } from './status.ts';
@@ -62,6 +63,7 @@ export class Summary {
     setText(byId('snapshot-state'), text);
     setAttribute(byId('tile-snapshot'), 'title', title);
     setAttribute(byId('tile-snapshot'), 'data-level', level);
+    this.#drawRouters(overview);
     this.#drawCapacity(overview, cachegroups);
     this.#showNotices(overview);
     this.#drawServices();
@@ -79,6 +81,16 @@ export class Summary {
     const isSure = overview !== null && overview.closedBecause === null && !hasNoResults(overview);
     const shown = overview?.snapshot === null ? 'bad' : level === 'good' && !isSure ? 'warn' : level;
     setAttribute(byId(id), 'data-level', shown);
+  }
+
+  #drawRouters(overview: Overview) {
+    const { level, state, text, sentence } = routersTile(overview);
+    setText(byId('routers-state'), state);
+    setText(byId('routers-text'), text);
+    setAttribute(byId('tile-routers'), 'title', sentence);
+    setText(byId('about-routers'), sentence);
+    byId('routers-runbook').hidden = level === 'good';
+    this.#setLevel('tile-routers', level);
   }
 
   #drawCapacity(overview: Overview, cachegroups: NameSet) {
@@ -134,7 +146,7 @@ export class Summary {
         : plural(peers.length + 1, 'monitor');
     const peersText =
       lost.length > 0
-        ? `${lost.length} of ${plural(peers.length, 'peer')} lost`
+        ? `${lost.length} of ${plural(peers.length, 'peer')} ${lossOf(lost)}`
         : peers.length + others.length === 0
           ? 'no peers'
           : `among ${compared}`;
@@ -217,6 +229,8 @@ export class Summary {
       byId('notice-starting'),
       `Routers get no answer from this monitor: ${withPeriod(notServingReason ?? '')}`,
     );
+    byId('notice-polls').hidden = overview.failedPolls == null;
+    setText(byId('failed-polls'), overview.failedPolls ?? '');
     byId('notice-stalled').hidden = !hasNoResults(overview);
     // Traffic Ops may be reachable and still reject the monitor, for example for a wrong password.
     const reason = snapshot === null ? '' : (trafficOpsError ?? '');

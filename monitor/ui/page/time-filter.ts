@@ -90,5 +90,5 @@ export function gapsText(gaps: readonly Gap[], range: TimeRange) {
     .sort((a, b) => b[1] - b[0] - (a[1] - a[0]));
   if (longest === undefined) return '';
   const more = others.length === 0 ? '' : `, and in ${plural(others.length, 'shorter period')}`;
-  return `Nothing was recorded from ${dayAndTime(longest[0])} to ${dayAndTime(longest[1])} UTC${more}.`;
+  return `The state of the caches is unknown from ${dayAndTime(longest[0])} to ${dayAndTime(longest[1])} UTC${more}.`;
 }

@@ -17,6 +17,7 @@ import {
   timeMs,
 } from './shapes.ts';
 import {
+  availabilityFields,
   cacheValues,
   comparator,
   family,
@@ -179,14 +180,7 @@ const trend = named(
 
 const availability = named(
   'Availability',
-  object({
-    share: nullable(number('The share of `watchedMs` in which it was available, from 0 to 1.')),
-    outages: integer(),
-    downMs: number(),
-    watchedMs: number(
-      'Leaves out the time in which it was out of service, or no monitor could confirm its state.',
-    ),
-  }),
+  object(availabilityFields),
   'Counted by the hour, so a day or a week includes its whole first hour.',
 );
 

@@ -85,7 +85,9 @@ const cacheStatus = named(
     connection_count: integer(),
     ipv4_available: boolean(),
     ipv6_available: boolean(),
-    combined_available: boolean('Combines the two IP families, not the verdicts of peers.'),
+    combined_available: boolean(
+      'Combines the two IP families, not the verdicts of peers. True for a cache that a minimum keeps available.',
+    ),
     interfaces: map(
       object({
         status: string(),

@@ -272,7 +272,8 @@ export const monitorRoutes: readonly RouteDescription[] = [
     path: '/api/verdict-news',
     id: 'streamVerdictNews',
     summary: 'An empty server-sent event whenever CrStates changes',
-    description: 'Other monitors then poll early. Events are at least 250 ms apart.',
+    description:
+      'Other monitors then poll early. Events are at least 250 ms apart. Every 5 s, a field `news` may pass on the last request of a router and clean stops of monitors.',
     body: text('text/event-stream'),
     unavailable: ['The stream has 1,000 clients already.'],
     isOnSitePort: true,

@@ -28,15 +28,18 @@ const contact = {
 
 const member = named(
   'GroupMember',
-  object({
-    name: string(),
-    host: string(),
-    port: integer(),
-    self: boolean('True for this monitor.'),
-    live: boolean(),
-    lastSeenMs: nullable(timeMs('Its last answer')),
-    ...contact,
-  }),
+  object(
+    {
+      name: string(),
+      host: string(),
+      port: integer(),
+      self: boolean('True for this monitor.'),
+      live: boolean(),
+      lastSeenMs: nullable(timeMs('Its last answer')),
+      ...contact,
+    },
+    { isStopped: boolean('Present if it announced a clean stop before it became silent.') },
+  ),
 );
 
 const group = named(

@@ -183,3 +183,13 @@ export const cdnPointFields = {
   down: integer('`REPORTED` caches that were down at any time since the previous point.'),
   usableKbps: number('The traffic that the caches that routers may use can send within their limits.'),
 };
+
+export const availabilityFields = {
+  share: nullable(number('The share of `watchedMs` in which it was available, from 0 to 1.')),
+  outages: integer(),
+  downMs: number(),
+  watchedMs: number(
+    'Leaves out the time in which it was out of service, or no monitor could confirm its state.',
+  ),
+  unknownMs: number('The time in which no running monitor had a verdict. It may have been down.'),
+};

@@ -99,14 +99,17 @@ const pointRow = named('CdnPointRow', row(cdnPointFields));
 
 const column = (description: string): Schema => ({ ...string(description), contentEncoding: 'base64' });
 
-const columns = (more: Fields, description: string): Schema =>
+const columns = (more: Fields, description: string, optional: Fields = {}): Schema =>
   about(
-    object({
-      timeMs: timeMs('The time'),
-      kbps: column('16 bits: 1,000 times the exponent, plus three digits.'),
-      loads: column('16 bits: load averages in hundredths.'),
-      ...more,
-    }),
+    object(
+      {
+        timeMs: timeMs('The time'),
+        kbps: column('16 bits: 1,000 times the exponent, plus three digits.'),
+        loads: column('16 bits: load averages in hundredths.'),
+        ...more,
+      },
+      optional,
+    ),
     `${description} Each column has one little-endian number per element of the last \`names\`.`,
   );
 
@@ -136,6 +139,7 @@ const historyLine = object(
     hour: columns(
       { upSeconds: column('16 bits.'), downSeconds: column('16 bits.'), outages: column('16 bits.') },
       'All caches in one hour, with the peaks of traffic and load.',
+      { unknownSeconds: column('16 bits. Absent if all are 0.') },
     ),
     sample: columns(
       { states: column('8 bits: 0 no verdict, 1 down, 2 available.') },

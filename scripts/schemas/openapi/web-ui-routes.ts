@@ -24,7 +24,7 @@ import {
   string,
   timeMs,
 } from './shapes.ts';
-import { cdnPointFields, event, firstOf, since } from './shared-schemas.ts';
+import { availabilityFields, cdnPointFields, event, firstOf, since } from './shared-schemas.ts';
 
 const usage = object({
   kbps: number('The traffic of the whole CDN.'),
@@ -102,6 +102,16 @@ const overview = object({
     outliers: integer('Caches with far more 5xx than their cachegroup, including ejected ones.'),
   }),
   lastResultAgeMs: nullable(number('The age of the last poll or received verdict.')),
+  failedPolls: nullable(
+    string("What this monitor's polls return, if all of them fail and its own network may be the cause."),
+  ),
+  routers: object({
+    ageMs: nullable(
+      integer('The age of the last request of a router to any monitor that reports to this one.'),
+    ),
+    monitor: nullable(string('The monitor that got it.')),
+    addresses: firstOf(string(), 'The routers that have asked this monitor in the last 15 s.'),
+  }),
   bandwidthKbps: number('As in `/api/bandwidth-kbps`.'),
   capacityKbps: number('The speed of the monitored interfaces of the same caches.'),
   usage: named('Usage', usage, 'How full the CDN is.'),
@@ -129,7 +139,7 @@ export const subject = oneOf(SUBJECTS, '`snapshot`, `traffic-ops`, `cachegroup` 
 export const changeKind = named(
   'ChangeKind',
   oneOf(CHANGE_KINDS),
-  '`already-down`: it was down when first seen. `out`: Traffic Ops took the cache out of service. `path-lost`: only another group reaches it. `kept`: a minimum keeps it available. `disputed`, `agreed`: monitors started or stopped disagreeing. `applied`, `held`, `refused`, `withdrawn`: what happened to a snapshot. `handover`, `failover`, `failback`: another group polls a cachegroup. `started`, `stopped`: a monitor.',
+  '`already-down`: it was down when first seen. `out`: Traffic Ops took the cache out of service. `path-lost`: only another group reaches it. `kept`: a minimum keeps it available. `disputed`, `agreed`: monitors started or stopped disagreeing. `applied`, `held`, `refused`, `withdrawn`: what happened to a snapshot. `handover`, `failover`, `failback`: another group polls a cachegroup. `started`, `stopped`: a monitor. `no-verdicts`, `resumed`: a running monitor has no verdicts for routers, or has them again.',
 );
 
 const change = named(
@@ -241,6 +251,33 @@ export const webUiRoutes: readonly RouteDescription[] = [
         object({
           stepMs: integer('The time between two points.'),
           points: list(named('CdnPoint', object(cdnPointFields)), 'Oldest first.'),
+        }),
+      ),
+    ),
+    hasEtag: true,
+    errors: invalidFilter,
+    unavailable: [BUSY],
+  },
+  {
+    path: '/api/outages',
+    id: 'getOutages',
+    summary: 'The caches that failed most',
+    parameters: [query('range', 'The period that ends now.', { ...oneOf(['7d', '24h']), default: '7d' })],
+    body: json(
+      named(
+        'Outages',
+        object({
+          count: integer('The number of all caches that were down.'),
+          caches: list(
+            object({
+              name: string(),
+              cachegroup: string(),
+              ...availabilityFields,
+              lastOutage: nullable(object({ timeMs: timeMs('Its start'), reason: string() })),
+            }),
+            'The 100 with the most outages and the 100 that were down longest. The most outages come first.',
+          ),
+          historyFromMs: matches.historyFromMs,
         }),
       ),
     ),

@@ -1,0 +1,70 @@
+/** Knows when a router last asked this monitor, or any that it hears. All times are monotonic. */
+
+/** A client counts as a router when it asks again within this time, so a single `curl` does not. */
+const ROUTER_MS = 60_000;
+
+/** Its address is listed for this long. */
+const LISTED_MS = 15_000;
+
+/** The longest time that news takes to another monitor and back. */
+const MAX_DELAY_MS = 3000;
+
+const MAX_ADDRESSES = 1000;
+const MAX_NAMED = 5;
+const MAX_NAME_LENGTH = 253;
+
+export interface Routers {
+  /** The age of the last request, or null if none is known. */
+  readonly ageMs: number | null;
+  /** The monitor that got it. */
+  readonly monitor: string | null;
+  /** The addresses that have asked this monitor in the last 15 s. */
+  readonly addresses: { readonly count: number; readonly first: readonly string[] };
+}
+
+/** The last request, as monitors pass it on. */
+export type RouterRow = readonly [monitor: string, ageMs: number];
+
+export class RouterActivity {
+  readonly #self: () => string;
+  /** The last request of each client, least recent first. */
+  readonly #clients = new Map<string, { readonly timeMs: number; readonly isRouter: boolean }>();
+  /** `monitor` is null for this one. */
+  #last: { readonly monitor: string | null; readonly timeMs: number } | null = null;
+
+  constructor(self: () => string) {
+    this.#self = self;
+  }
+
+  asked(address: string, timeMs: number): void {
+    const isRouter = timeMs - (this.#clients.get(address)?.timeMs ?? Number.NEGATIVE_INFINITY) < ROUTER_MS;
+    this.#clients.delete(address);
+    this.#clients.set(address, { timeMs, isRouter });
+    if (this.#clients.size > MAX_ADDRESSES) this.#clients.delete(this.#clients.keys().next().value ?? '');
+    if (isRouter) this.#last = { monitor: null, timeMs };
+  }
+
+  /** Returns null if no request is known. */
+  row(nowMs: number): RouterRow | null {
+    return this.#last && [this.#last.monitor ?? this.#self(), Math.round(nowMs - this.#last.timeMs)];
+  }
+
+  /** Takes the `row` of another monitor. An invalid one is ignored. */
+  receive(row: unknown, nowMs: number): void {
+    const [monitor, ageMs] = Array.isArray(row) ? row : [];
+    if (typeof monitor !== 'string' || monitor.length > MAX_NAME_LENGTH) return;
+    if (!Number.isSafeInteger(ageMs) || ageMs < 0) return;
+    // Each hop hides its delay, so a request that comes back would look newer and never grow old.
+    if (nowMs - ageMs > (this.#last?.timeMs ?? Number.NEGATIVE_INFINITY) + MAX_DELAY_MS)
+      this.#last = { monitor, timeMs: nowMs - ageMs };
+  }
+
+  summary(nowMs: number): Routers {
+    const [monitor = null, ageMs = null] = this.row(nowMs) ?? [];
+    const addresses = [...this.#clients]
+      .filter(([, { timeMs, isRouter }]) => isRouter && nowMs - timeMs < LISTED_MS)
+      .map(([address]) => address.replace(/^::ffff:/, ''))
+      .sort();
+    return { ageMs, monitor, addresses: { count: addresses.length, first: addresses.slice(0, MAX_NAMED) } };
+  }
+}

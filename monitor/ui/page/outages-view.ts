@@ -1,0 +1,78 @@
+/** The table of the caches that have failed most. Clicking one opens its details. */
+import type { FailedCache, OutagesDocument, PageState } from '../types.ts';
+import { shareText } from './cache-availability.ts';
+import { byId, element, followRowLinks, replaceChanged, setAttribute, setText } from './dom.ts';
+import { count, dayAndTime, duration, moment, plural } from './format.ts';
+import { monitorNow, Reader } from './monitor-api.ts';
+import { initialState, writeState } from './page-state.ts';
+import { causeFirst } from './reasons.ts';
+
+/** The monitor sends this many of the worst in each order, so further rows would have gaps. */
+const ROWS = 100;
+
+export class OutagesView {
+  /** The rows in the table. */
+  picked: readonly FailedCache[] = [];
+  #state = initialState;
+  #document: OutagesDocument | null = null;
+  readonly #reader = new Reader<OutagesDocument>({
+    route: () => `api/outages?range=${this.#state.outageRange}`,
+    everyMs: 5000,
+    show: (document) => {
+      this.#document = document;
+      this.#draw();
+    },
+  });
+
+  constructor() {
+    followRowLinks(byId('outages-rows'));
+  }
+
+  filter(state: PageState) {
+    const isOtherRange = state.outageRange !== this.#state.outageRange;
+    this.#state = state;
+    if (isOtherRange) this.#document = null;
+    this.#reader.follow(state.view === 'outages', isOtherRange);
+    if (state.view === 'outages') this.#draw();
+  }
+
+  #draw() {
+    const [state, document] = [this.#state, this.#document];
+    const key = state.outageSort === 'downtime' ? 'downMs' : 'outages';
+    // Among caches with equal values, the monitor's order stays.
+    this.picked = (document?.caches ?? []).toSorted((a, b) => b[key] - a[key]).slice(0, ROWS);
+    for (const sort of ['outages', 'downtime'])
+      setAttribute(
+        byId(`outages-by-${sort}`),
+        'aria-sort',
+        sort === state.outageSort ? 'descending' : 'none',
+      );
+    replaceChanged(
+      byId('outages-rows'),
+      this.picked.map((cache) => rowOf(cache, state)),
+    );
+    const all = document?.count ?? 0;
+    setText(byId('outages-count'), all > ROWS ? `the worst ${ROWS} of ${count(all)}` : plural(all, 'cache'));
+    byId('outages-empty').hidden = all > 0;
+    setText(byId('outages-empty'), document === null ? 'Loading…' : 'No outage is recorded in this time.');
+    const fromMs = document?.historyFromMs ?? null;
+    setText(byId('outages-start'), fromMs === null ? '' : `The history starts ${dayAndTime(fromMs)} UTC.`);
+  }
+}
+
+function rowOf(cache: FailedCache, state: PageState) {
+  const { name, cachegroup, outages, downMs, lastOutage } = cache;
+  const last = lastOutage && `${moment(lastOutage.timeMs, monitorNow())} · ${causeFirst(lastOutage.reason)}`;
+  /** A phone has no column titles, so its cells have labels. */
+  const label = (text: string) => element('span', { class: 'small-only' }, text);
+  return element(
+    'tr',
+    {},
+    element('th', { scope: 'row' }, element('a', { href: writeState({ ...state, cache: name }) }, name)),
+    element('td', { class: 'wide' }, cachegroup),
+    element('td', { class: 'num' }, count(outages), label(outages === 1 ? ' outage' : ' outages')),
+    element('td', { class: 'num' }, label('down for '), duration(downMs)),
+    element('td', { class: 'num' }, shareText(cache), label(' available')),
+    element('td', { class: 'why' }, last ?? ''),
+  );
+}
