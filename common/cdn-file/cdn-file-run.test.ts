@@ -23,6 +23,7 @@ async function follow(t: TestContext, text: string) {
   const [snapshots, events, lines]: [Snapshot[], FeedEvent[], string[]] = [[], [], []];
   const write = (line: string): void => void lines.push(line);
   let feed: TrafficOpsFeed | undefined;
+  let options: TrafficOpsFeedOptions;
   t.after(async () => {
     await feed?.stop();
     fs.rmSync(folder, { recursive: true });
@@ -30,7 +31,7 @@ async function follow(t: TestContext, text: string) {
   const idle = () => until('the feed to pause', () => clock.nextMs === READ_EVERY_MS);
   const start = async (more: Partial<TrafficOpsFeedOptions> = {}): Promise<void> => {
     await feed?.stop();
-    feed = new TrafficOpsFeed({
+    options = {
       ...{
         connection: { url: '', username: '', password: '', insecure: false },
         cdnFile: () => new FileOnDisk(file),
@@ -46,7 +47,8 @@ async function follow(t: TestContext, text: string) {
       onSnapshot: (snapshot) => void snapshots.push(snapshot),
       onEvent: (event) => events.push(event),
       ...more,
-    });
+    };
+    feed = new TrafficOpsFeed(options);
     feed.start();
     await idle();
   };
@@ -64,6 +66,11 @@ async function follow(t: TestContext, text: string) {
       fs.writeFileSync(`${file}.new`, content);
       fs.renameSync(`${file}.new`, file);
       return pass(2);
+    },
+    reload: async (): Promise<void> => {
+      feed?.reconfigure(options);
+      await idle();
+      await pass(2);
     },
     status: () => feed?.status ?? assert.fail(),
     statuses: () => Array.from(snapshots.at(-1)?.monitoring.caches.values() ?? [], ({ status }) => status),
@@ -138,6 +145,14 @@ describe('a feed from a CDN file', () => {
   });
 
   const blockStyle = withCaches(12).replace(/ \{ (.*) \}/g, '\n        $1');
+  it('still refuses a file that breaks off after a reload', async (t) => {
+    const cdn = await follow(t, blockStyle);
+    await cdn.save(blockStyle.slice(0, -2));
+    await cdn.reload();
+    assert.match(cdn.status().lastError ?? '', /the file breaks off/);
+    assert.equal(cdn.snapshots.length, 1);
+  });
+
   const bad: [string, (file: string) => void, RegExp][] = [
     [
       'a mistake',

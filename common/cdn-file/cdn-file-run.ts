@@ -91,9 +91,10 @@ export class CdnFileRun {
     if (text === this.#invalid?.text) throw this.#invalid.error;
     const { configuredCdn, monitorName } = this.#options;
     try {
-      refuseIfCutOff(text, this.#valid?.text ?? '');
+      refuseIfCutOff(text, this.#state.validFileText);
       const fetched = await loadCdnFile(text, { date: this.#dateOf(changedMs), configuredCdn, monitorName });
       [this.#valid, this.#invalid] = [{ text, fetched }, null];
+      this.#state.validFileText = text;
       return fetched;
     } catch (error) {
       if (error instanceof CdnFileError) this.#invalid = { text, error };

@@ -52,6 +52,8 @@ export class FeedState {
   readonly setbacks: Setbacks;
   accepted: Accepted | undefined;
   trials = new PollTrials();
+  /** The last valid text of the CDN file, by which a file that breaks off is recognized. */
+  validFileText = '';
   /** This monitor's CDN according to Traffic Ops. */
   confirmedCdn: CdnName | undefined;
   /** The logged-in client, if any. It may still use the previous credentials. */
