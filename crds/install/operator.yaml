@@ -968,7 +968,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -988,7 +988,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1000,7 +1000,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups:
@@ -1023,7 +1023,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
 rules:
@@ -1049,7 +1049,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
 rules:
   - apiGroups:
       - trafficcontrol.cdn
@@ -1199,7 +1199,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1219,7 +1219,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
     app.kubernetes.io/component: operator
 spec:
   replicas: 2
@@ -1270,7 +1270,7 @@ spec:
                     app.kubernetes.io/component: operator
       containers:
         - name: operator
-          image: traffic-monitor-operator:0.2.0
+          image: traffic-monitor-operator:0.3.0
           imagePullPolicy: IfNotPresent
           args:
             - operator/main.ts
@@ -1288,7 +1288,7 @@ spec:
                 fieldRef:
                   fieldPath: spec.serviceAccountName
             - name: MONITOR_IMAGE
-              value: traffic-monitor-operator:0.2.0
+              value: traffic-monitor-operator:0.3.0
             - name: MONITOR_IMAGE_PULL_POLICY
               value: IfNotPresent
             - name: MONITOR_IMAGE_PULL_SECRETS
@@ -1358,7 +1358,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1400,7 +1400,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   policyName: traffic-control.traffic-monitor.pod-fields
   validationActions:
