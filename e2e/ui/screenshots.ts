@@ -51,6 +51,8 @@ async function main(): Promise<void> {
   const browser = await launchBrowser();
   try {
     const [url = ''] = demo.pages.get('amer') ?? [];
+    // The monitors exchange their histories first, and the traffic graph gets some points.
+    await sleep(30_000);
     // The first fault takes a cachegroup down. The demo is paused, so it lasts.
     const [, cachegroup = ''] = (await demo.nextStep()).split(' ');
     const rows = '#caches-grid .rows .row[data-condition="down"]';
