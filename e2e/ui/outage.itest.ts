@@ -123,7 +123,10 @@ test('the web UI answers the questions about an outage', { skip: missingBrowser 
       await shows(page, '#trends-charts .chart', /^Caches available12 · min 12 · max 72/);
       await shows(page, '#trends-charts .chart', /^Sending[\d.]+ [GM]bps/);
       await shows(page, '#trends-charts .axis text', /^\d\d:\d\d$/);
-      assert.match((await savedCsv(page, 'trends')).at(-1) ?? '', /,1440000000,12,60,240000000,\d+$/);
+      assert.match(
+        (await savedCsv(page, 'trends')).at(-1) ?? '',
+        /,1440000000,12,60,240000000,\d+,219000000$/,
+      );
     });
 
     await t.test(`${device}: where is this cache?`, async () => {

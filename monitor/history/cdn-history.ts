@@ -123,7 +123,7 @@ export class CdnHistory {
     if (this.#services.size > sorted.length) keepOnly(this.#services, new Set(sorted));
   }
 
-  /** Counts the uptime of all caches until now, and records their peaks. `valuesOf` is null if no monitor can confirm a state. */
+  /** Counts the uptime of all caches until now, and records their peaks. `valuesOf` is null for an unknown state. */
   recordUptime(caches: Caches, valuesOf: (cache: CombinedCache) => CacheValues | null, nowMs: number): void {
     for (const cache of caches.sorted) {
       const [{ name }, kind, values] = [cache.monitored, kindOf(cache), valuesOf(cache)];

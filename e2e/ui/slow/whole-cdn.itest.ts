@@ -45,7 +45,7 @@ test("a monitor behind a proxy shows another group's caches", {
   const detailsUrl = `${url}#caches?cache=${caches[0]?.name}`;
 
   await onBothScreens(t, 'tiles and rows', `${url}#caches?cachegroup=${full}`, async (page) => {
-    await shows(page, '#tile-bandwidth[data-level="bad"]', new RegExp(`of 1\\.20 Tbps.* 9\\d % in ${full}`));
+    await shows(page, '#tile-bandwidth[data-level="bad"]', new RegExp(`of 1\\.18 Tbps.* 9\\d % in ${full}`));
     for (const at of caches.keys()) {
       const row = `#caches-grid .rows .row:not([hidden]) >> nth=${at} >>`;
       await shows(page, `${row} .c-kbps`, /^9\d\.\d Gbps/);
