@@ -139,8 +139,8 @@ export function countConnection(): void {
 
 /**
  * Like `setImmediate`, for work that would otherwise fill every event loop iteration. Actions run in order.
- * Node.js accepts one connection per iteration, so a router queued behind 300 others would wait for 300 busy
- * iterations. The work therefore skips iterations while connections are arriving.
+ * Node.js accepts one connection per listening socket and iteration, so a router queued behind hundreds of others
+ * would wait for many busy iterations. The work therefore skips iterations while connections are arriving.
  */
 export function inNextIteration(action: () => void, now: () => number = () => performance.now()): void {
   waiting.push(action);

@@ -5,7 +5,8 @@ import { type Log, LogThrottle } from '../../../common/log.ts';
 import { certificateProblem, oneLine, type SitePem } from '../../links/certificate.ts';
 import { REFUSAL_HEADER } from '../../links/site-client.ts';
 import { admit, limitClients } from '../http/client-limits.ts';
-import { closeWithin, type Listener, listen, REQUEST_LIMITS, socketsOf } from '../http/listeners.ts';
+import { REQUEST_LIMITS } from '../http/listeners.ts';
+import { Port } from '../http/port.ts';
 
 /** The port may be open to the internet, and strangers must not use up the files that polls need. */
 const MAX_CONNECTIONS = 2000;
@@ -21,12 +22,11 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** The port for other sites. It reads no request until the client has shown a certificate of the sites' CA. */
 export class SiteListener {
-  readonly #server: Server;
-  readonly #sockets: Listener<Server>['sockets'];
+  readonly #port: Port<Server>;
   readonly #log: Log;
   readonly #throttle = new LogThrottle();
 
-  private constructor(handler: RequestListener, pem: SitePem, log: Log) {
+  private constructor(address: string, handler: RequestListener, pem: SitePem, log: Log) {
     const timeouts = { handshakeTimeout: REQUEST_TIMEOUT_MS, requestTimeout: REQUEST_TIMEOUT_MS };
     // Node.js would drop a client without giving the reason, so `#accepts` decides instead.
     const clients = { requestCert: true, rejectUnauthorized: false };
@@ -40,8 +40,7 @@ export class SiteListener {
     });
     server.maxConnections = MAX_CONNECTIONS;
     limitClients(server, 'secureConnection');
-    this.#server = server;
-    this.#sockets = socketsOf(server);
+    this.#port = new Port(server, address);
     this.#log = log;
   }
 
@@ -52,21 +51,21 @@ export class SiteListener {
     pem: SitePem,
     log: Log,
   ): Promise<SiteListener> {
-    const listener = new SiteListener(handler, pem, log);
-    await listen(listener.#server, address, 'site_listener');
+    const listener = new SiteListener(address, handler, pem, log);
+    await listener.#port.open('site_listener');
     return listener;
   }
 
   renew(pem: SitePem): void {
-    this.#server.setSecureContext(pem);
-    const old = [...this.#sockets];
+    this.#port.server.setSecureContext(pem);
+    const old = [...this.#port.connections];
     setTimeout(() => {
       for (const socket of old) socket.destroy();
     }, RENEWAL_GRACE_MS).unref();
   }
 
   close(graceMs: number): Promise<void> {
-    return closeWithin([{ server: this.#server, sockets: this.#sockets }], graceMs);
+    return this.#port.close(graceMs);
   }
 
   #accepts(socket: TLSSocket): boolean {

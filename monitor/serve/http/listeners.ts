@@ -2,13 +2,12 @@ import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https';
-import type { Socket } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { answerHalfClosed } from '../../../common/http/half-open.ts';
-import { parseListenAddress } from '../../../common/listen-address.ts';
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
 import type { Settings } from '../../config/settings.ts';
 import { admit, limitClients } from './client-limits.ts';
+import { Port } from './port.ts';
 import { NO_SNIFFING } from './reply.ts';
 import { parseTarget } from './url.ts';
 
@@ -22,13 +21,6 @@ export const REQUEST_LIMITS = {
   maxHeaderSize: 2 ** 20,
 };
 
-export interface Listener<S extends Server | SecureServer> {
-  readonly address: string;
-  readonly server: S;
-  /** Open connections, including those in a TLS handshake: `close` waits for these, but cannot end them. */
-  readonly sockets: ReadonlySet<Socket>;
-}
-
 /**
  * The HTTP and HTTPS listeners. New ones open before old ones close, so a failed SIGHUP changes nothing. A
  * SIGHUP can also remove HTTPS.
@@ -36,8 +28,8 @@ export interface Listener<S extends Server | SecureServer> {
 export class Listeners {
   readonly #handler: RequestListener;
   #plainHandler: RequestListener;
-  #plain: Listener<Server> | null = null;
-  #secure: Listener<SecureServer> | null = null;
+  #plain: Port | null = null;
+  #secure: Port<SecureServer> | null = null;
   /** The certificate that `#secure` uses. */
   #certificate: Certificate | null = null;
 
@@ -59,20 +51,17 @@ export class Listeners {
     try {
       this.#plain = await this.#openPlain(ops.httpListener);
     } catch (error) {
-      if (secure !== null && secure !== before.secure) await closeWithin([secure], 0);
+      if (secure !== null && secure !== before.secure) await secure.close(0);
       throw error;
     }
     if (certificate !== null && secure === before.secure) secure?.server.setSecureContext(certificate);
     this.#secure = secure;
     this.#certificate = certificate;
-    this.#plainHandler = secure === null ? this.#handler : redirectTo(portOf(secure));
+    this.#plainHandler = secure === null ? this.#handler : redirectTo(secure.number);
     for (const { server } of this.#open()) setReadTimeouts(server, settings.monitor.serveReadTimeoutMs);
     const kept = this.#open();
     const old = [before.plain, before.secure].filter((listener) => listener !== null);
-    await closeWithin(
-      old.filter((listener) => !kept.includes(listener)),
-      RETIRE_GRACE_MS,
-    );
+    await Promise.all(old.filter((port) => !kept.includes(port)).map((port) => port.close(RETIRE_GRACE_MS)));
   }
 
   /**
@@ -98,7 +87,7 @@ export class Listeners {
     const open = this.#open();
     this.#plain = null;
     this.#secure = null;
-    await closeWithin(open, graceMs);
+    await Promise.all(open.map((port) => port.close(graceMs)));
   }
 
   /** A warning if the certificate in use has expired, otherwise null. That stops neither a start nor a reload. */
@@ -108,35 +97,31 @@ export class Listeners {
 
   /** The open ports, HTTP first. */
   get ports(): readonly number[] {
-    return this.#open().map(portOf);
+    return this.#open().map(({ number }) => number);
   }
 
-  #open(): readonly Listener<Server | SecureServer>[] {
+  #open(): readonly Port[] {
     return [this.#plain, this.#secure].filter((listener) => listener !== null);
   }
 
-  async #openPlain(address: string): Promise<Listener<Server>> {
+  async #openPlain(address: string): Promise<Port> {
     if (this.#plain?.address === address) return this.#plain;
     const server = createServer(REQUEST_LIMITS, (request, response) => {
       if (admit(request, response)) this.#plainHandler(request, response);
     });
     answerHalfClosed(server);
     limitClients(server, 'connection');
-    const sockets = socketsOf(server);
-    await listen(server, address, 'httpListener');
-    return { address, server, sockets };
+    return new Port(server, address).open('httpListener');
   }
 
-  async #openSecure(address: string, certificate: Certificate): Promise<Listener<SecureServer>> {
+  async #openSecure(address: string, certificate: Certificate): Promise<Port<SecureServer>> {
     if (this.#secure?.address === address) return this.#secure;
     const server = createSecureServer({ ...REQUEST_LIMITS, ...certificate }, (request, response) => {
       if (admit(request, response)) this.#handler(request, response);
     });
     answerHalfClosed(server);
     limitClients(server, 'secureConnection');
-    const sockets = socketsOf(server);
-    await listen(server, address, 'httpsListener');
-    return { address, server, sockets };
+    return new Port(server, address).open('httpsListener');
   }
 }
 
@@ -186,50 +171,6 @@ function checkReplacement(inUse: Certificate | null, next: Certificate | null): 
 
 const isSameCertificate = (a: Certificate, b: Certificate): boolean =>
   a.cert.equals(b.cert) && a.key.equals(b.key);
-
-export function socketsOf(server: Server | SecureServer): ReadonlySet<Socket> {
-  const sockets = new Set<Socket>();
-  server.on('connection', (socket: Socket) => {
-    sockets.add(socket);
-    socket.once('close', () => sockets.delete(socket));
-  });
-  return sockets;
-}
-
-export function listen(server: Server | SecureServer, address: string, key: string): Promise<void> {
-  const { host, port } = parseListenAddress(address, key);
-  return new Promise((resolve, reject) => {
-    server.once('error', (error) =>
-      reject(new Error(`cannot listen on ${key} "${address}": ${error.message}`)),
-    );
-    server.listen({ port, ...(host === undefined ? {} : { host }) }, () => {
-      server.removeAllListeners('error');
-      resolve();
-    });
-  });
-}
-
-const portOf = ({ server }: Listener<Server | SecureServer>): number => {
-  const address = server.address();
-  return typeof address === 'object' && address !== null ? address.port : 0;
-};
-
-/** Stops accepting connections, and waits for the open ones. Closes them after `graceMs`. */
-export async function closeWithin(
-  listeners: readonly Omit<Listener<Server | SecureServer>, 'address'>[],
-  graceMs: number,
-): Promise<void> {
-  const cutOff = setTimeout(() => {
-    for (const { server, sockets } of listeners) {
-      server.closeAllConnections();
-      for (const socket of sockets) socket.destroy();
-    }
-  }, graceMs);
-  await Promise.all(
-    listeners.map(({ server }) => new Promise<void>((resolve) => server.close(() => resolve()))),
-  );
-  clearTimeout(cutOff);
-}
 
 function setReadTimeouts(server: Server | SecureServer, limitMs: number): void {
   server.requestTimeout = limitMs;

@@ -1,0 +1,93 @@
+import { once } from 'node:events';
+import type { Server } from 'node:http';
+import {
+  type AddressInfo,
+  createServer,
+  type ListenOptions,
+  type Server as NetServer,
+  type Socket,
+} from 'node:net';
+import { parseListenAddress } from '../../../common/listen-address.ts';
+import { messageOf } from '../../../common/log.ts';
+
+/**
+ * Node.js accepts one connection per listening socket and event loop iteration. On a full machine an iteration takes
+ * a third of a second, so with one socket a router behind seven other clients would time out. Linux spreads the
+ * connections of a port over all of its sockets.
+ */
+const LISTENING_SOCKETS = process.platform === 'linux' ? 16 : 1;
+
+/** A port on which an HTTP or HTTPS server listens. */
+export class Port<S extends Server = Server> {
+  readonly server: S;
+  /** As configured. */
+  readonly address: string;
+  /** Includes connections in a TLS handshake: the server waits for these when it closes, but cannot end them. */
+  readonly connections = new Set<Socket>();
+  readonly #acceptors: NetServer[];
+
+  constructor(server: S, address: string) {
+    this.server = server;
+    this.address = address;
+    this.#acceptors = [server];
+    server.on('connection', (socket: Socket) => {
+      this.connections.add(socket);
+      socket.once('close', () => this.connections.delete(socket));
+    });
+  }
+
+  /**
+   * @param key the cfg key of the address
+   * @throws Error if the address is in use or unusable
+   */
+  async open(key: string): Promise<this> {
+    const { server, address } = this;
+    const { host, port } = parseListenAddress(address, key);
+    const where = { port, ...(host === undefined ? {} : { host }) };
+    // Each socket would count `maxConnections` on its own.
+    const isShared = LISTENING_SOCKETS > 1 && server.maxConnections === undefined;
+    try {
+      await (isShared ? this.#listenShared(where) : listen(server, where));
+    } catch (error) {
+      await this.close(0);
+      throw new Error(`cannot listen on ${key} "${address}": ${messageOf(error)}`);
+    }
+    return this;
+  }
+
+  get number(): number {
+    const address = this.server.address();
+    return typeof address === 'object' && address !== null ? address.port : 0;
+  }
+
+  /** Stops accepting connections, and waits for the open ones. Closes them after `graceMs`. */
+  async close(graceMs: number): Promise<void> {
+    const cutOff = setTimeout(() => {
+      this.server.closeAllConnections();
+      for (const socket of this.connections) socket.destroy();
+    }, graceMs);
+    await Promise.all(this.#acceptors.map((acceptor) => new Promise((resolve) => acceptor.close(resolve))));
+    clearTimeout(cutOff);
+  }
+
+  async #listenShared(where: ListenOptions): Promise<void> {
+    // Shared sockets would also share the port with another monitor, so an unshared one checks that it is free.
+    const check = createServer();
+    await listen(check, where);
+    const { address: host, port } = check.address() as AddressInfo;
+    check.close();
+    const shared = { host, port, reusePort: true };
+    await listen(this.server, shared);
+    // The same options as the server's own: see `answerHalfClosed`.
+    const options = { noDelay: true, allowHalfOpen: !('setSecureContext' in this.server) };
+    while (this.#acceptors.length < LISTENING_SOCKETS) {
+      const acceptor = createServer(options, (socket) => this.server.emit('connection', socket));
+      this.#acceptors.push(acceptor);
+      await listen(acceptor, shared);
+    }
+  }
+}
+
+async function listen(server: NetServer, where: ListenOptions): Promise<void> {
+  await once(server.listen(where), 'listening');
+}
