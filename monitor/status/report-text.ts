@@ -1,5 +1,6 @@
 /** Writes the reports as lines for people. Scripts use `--json`, so the layout may change. */
 import type { Availability } from '../history/availability.ts';
+import { shareText } from '../ui/page/format.ts';
 import { causeFirst } from '../ui/page/reasons.ts';
 import { routersTile } from '../ui/page/routers.ts';
 import type { Limit } from '../ui/types.ts';
@@ -110,17 +111,14 @@ export function cacheLines(report: CacheReport): readonly string[] {
   ];
 }
 
-function availabilityText(
-  { share, outages, downMs, watchedMs, unknownMs = 0 }: Availability,
-  periodMs: number,
-): string {
+function availabilityText(availability: Availability, periodMs: number): string {
+  const { share, outages, downMs, watchedMs, unknownMs = 0 } = availability;
+  const coveredMs = watchedMs + unknownMs;
   const duration = (ms: number): string => age({ timeMs: 0, isLonger: false }, ms);
   const unknown = unknownMs < 1000 ? [] : [`unknown for ${duration(unknownMs)}`];
   if (share === null) return unknown[0] ?? 'no data';
-  // Rounding down keeps a short outage from showing as 100 %.
-  const percent = amount(Math.floor(10_000 * share + 1e-9) / 100);
   return [
-    `${percent} % available${watchedMs < 0.99 * periodMs ? ` in the ${duration(watchedMs)} on record` : ''}`,
+    `${shareText(availability)} available${coveredMs < 0.99 * periodMs ? ` in the ${duration(coveredMs)} on record` : ''}`,
     outages === 0
       ? `no ${unknown.length > 0 ? 'known ' : ''}outages`
       : `${amount(outages)} ${outages === 1 ? 'outage' : 'outages'}`,

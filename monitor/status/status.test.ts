@@ -145,6 +145,14 @@ describe('status of a cache', () => {
     assert.match(stdout, /^Week: +100 % available in the 1d1h on record, no outages$/m);
   });
 
+  it('shows the availability as a range if the state was unknown for a while', async (t) => {
+    const day = { share: 1, outages: 0, downMs: 0, watchedMs: 82_800_000, unknownMs: 3_600_000 };
+    const history = { polls: [], availability: { day, week: day } };
+    const routes = { '/api/cache': detail, '/api/cache-history': history };
+    const { stdout } = await (await statusAt(t, fakeMonitor(caches, routes)))('dead');
+    assert.match(stdout, /^Day: +95\.83–100 % available, no known outages, unknown for 1h/m);
+  });
+
   for (const [args, message] of [
     ['haled', /^CDN my-cdn has no cache "haled"; did you mean held\?/],
     ['dead.cdn.test', /did you mean dead\?/],

@@ -1,23 +1,12 @@
 /** Shows a cache's availability and outages for a day and a week. */
 import type { Availability, CacheHistory } from '../types.ts';
 import { element } from './dom.ts';
-import { duration, plural } from './format.ts';
+import { duration, plural, shareText } from './format.ts';
 
 const DAY_MS = 86_400_000;
 
 /** A period counts as covered despite gaps of this share, such as restarts. */
 const GAP_SHARE = 0.01;
-
-/** Returns the availability. If the state was unknown for a while, it is a range that begins with the worst case. */
-export function shareText({ share, outages, watchedMs, unknownMs = 0 }: Availability) {
-  if (share === null) return '–';
-  // Rounding down keeps a cache with an outage below 100 %.
-  const text = (value: number, isPerfect: boolean) =>
-    isPerfect ? '100' : (Math.min(9999, Math.floor(value * 10_000 + 1e-6)) / 100).toFixed(2);
-  const best = text(share, share === 1 && outages === 0);
-  const worst = unknownMs < 1000 ? best : text((share * watchedMs) / (watchedMs + unknownMs), false);
-  return `${worst === best ? '' : `${worst}–`}${best} %`;
-}
 
 /**
  * Returns the share of the time, the outages, and a remark if only part of the period is known.

@@ -1,6 +1,6 @@
 /** Formats numbers and times for display. */
 
-import type { Since } from '../types.ts';
+import type { Availability, Since } from '../types.ts';
 import { FULL, NEARLY_FULL } from './capacity.ts';
 
 /** Formats a bit rate with three digits and a unit. */
@@ -45,6 +45,17 @@ export function listOf(first: readonly string[], all: number = first.length) {
 /** Writes the characters that change the direction of text as escapes, so that a name or reason cannot disguise itself. */
 export const visible = (text: string) =>
   text.replace(/\p{Bidi_Control}/gu, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** Returns the availability. If the state was unknown for a while, it is a range that begins with the worst case. */
+export function shareText({ share, outages, watchedMs, unknownMs = 0 }: Availability) {
+  if (share === null) return '–';
+  // Rounding down keeps a cache with an outage below 100 %.
+  const text = (value: number, isPerfect: boolean) =>
+    isPerfect ? '100' : (Math.min(9999, Math.floor(value * 10_000 + 1e-6)) / 100).toFixed(2);
+  const best = text(share, share === 1 && outages === 0);
+  const worst = unknownMs < 1000 ? best : text((share * watchedMs) / (watchedMs + unknownMs), false);
+  return `${worst === best ? '' : `${worst}–`}${best} %`;
+}
 
 /** The words of a search, in lower case. */
 export const wordsIn = (text: string) => text.toLowerCase().split(/\s+/).filter(Boolean);
