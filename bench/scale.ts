@@ -45,6 +45,7 @@ const ROUTES = [
   '/api/incidents',
   '/api/changes',
   '/api/trends',
+  '/api/outages',
 ];
 
 /** The same as the first size of the `poll` benchmark, which prints the floor's cost too. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LogThrottle, messageOf } from './log.ts';
+import { LogThrottle, messageOf, oneLine } from './log.ts';
 
 test('a failure is logged once, again after a minute, and again after a reset', () => {
   const throttle = new LogThrottle();
@@ -32,4 +32,8 @@ test('the Node.js hint is removed from certificate errors', () => {
   const message =
     'unable to verify the first certificate; if the root CA is installed locally, try running Node.js with --use-system-ca';
   assert.equal(messageOf(new Error(message)), 'unable to verify the first certificate');
+});
+
+test('a message can neither start a new line nor reverse its text', () => {
+  assert.equal(oneLine('a\nb\u2028c\u202ed\u2066e\u001b ä'), 'a\\nb\\u2028c\\u202ed\\u2066e\\u001b ä');
 });

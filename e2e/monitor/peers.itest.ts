@@ -198,3 +198,19 @@ test('peers get a new verdict immediately, even with long peer intervals', async
       await until('all know', async () => (await isUp(monitor, failing)) === (httpStatus === 200));
   }
 });
+
+test('the timeline calls a peer lost after a crash, but not after a clean stop', async (t) => {
+  const { first, second, third } = await threeMonitors(t, { drain_ms: 8000 });
+  const kinds = async ({ name }: Monitor): Promise<string[]> => {
+    const { changes } = JSON.parse((await first.folder.get(`/api/changes?q=${name}`)).text) as {
+      changes: { name: string; kind: string }[];
+    };
+    return changes.filter((change) => change.name === name).map(({ kind }) => kind);
+  };
+  second.child.signal('SIGTERM');
+  await second.child.ended;
+  await until('the first misses the second', () => hasPeers(first.folder, 1));
+  third.child.signal('SIGKILL');
+  await until('the third is lost', async () => (await kinds(third))[0] === 'down');
+  assert.equal((await kinds(second))[0], 'stopped');
+});
