@@ -33,10 +33,10 @@ export class Snapshots {
   /** How the last request to Traffic Ops has ended, for the operator. */
   get reach(): Omit<Reach, 'caches' | 'lostFamily'> {
     const { status, triedSettings } = this.feed;
-    const { lastError, trafficOpsReachable, rejected } = status;
+    const { lastError, trafficOpsReachable, isRejecting = false } = status;
     return {
       trafficOpsProblem: lastError ?? (trafficOpsReachable ? null : 'it has not answered yet'),
-      isSnapshotRejected: trafficOpsReachable && rejected !== undefined,
+      isSnapshotRejected: isRejecting,
       triedSettings,
     };
   }

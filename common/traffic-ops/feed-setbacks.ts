@@ -40,6 +40,11 @@ export class Setbacks {
     return this.#rejected;
   }
 
+  /** True if the last attempt ended in a rejection. `rejected` also lasts through failed attempts. */
+  get isRejecting(): boolean {
+    return this.#rejected !== null && this.#outage === null;
+  }
+
   /** A single failure is no outage. The second one in a row reports it, with the time of the first. */
   failed(reason: string, nowMs: number): void {
     this.#outage ??= { sinceMs: nowMs, failures: 0 };

@@ -43,6 +43,8 @@ export interface TrafficOpsStatus {
   readonly heldBackCaches: number;
   /** Absent unless the newest snapshot is held back or refused. */
   readonly rejected?: RejectedSnapshot;
+  /** True if `lastError` is about that snapshot, and not about a later request that failed. */
+  readonly isRejecting?: boolean;
 }
 
 /** The state that survives a configuration change. */
@@ -122,7 +124,7 @@ export class FeedState {
   }
 
   status(configured: CdnName | undefined): TrafficOpsStatus {
-    const { rejected } = this.setbacks;
+    const { rejected, isRejecting } = this.setbacks;
     return {
       cdn: this.cdn(configured),
       usingDummyTo: this.usingDummyTo,
@@ -132,7 +134,7 @@ export class FeedState {
       acceptedAt: this.accepted?.acceptedAt ?? null,
       remoteAddress: this.remoteAddress,
       heldBackCaches: this.shrinkGuard.lost,
-      ...(rejected && { rejected }),
+      ...(rejected && { rejected, isRejecting }),
     };
   }
 }

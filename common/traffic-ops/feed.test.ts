@@ -189,6 +189,18 @@ test('a monitoring config with a wrong parameter is refused and named, and the s
   assert.equal(snapshots.length, 1);
 });
 
+test('a refused snapshot is not the problem while Traffic Ops answers with errors', async (t) => {
+  const { trafficOps, feed } = await started(t);
+  trafficOps.snapshot = crConfigText(99);
+  for (const fault of [{ status: 200, body: '<html>' }, { status: 502 }]) {
+    trafficOps.faults = {};
+    await until(() => feed.status.isRejecting === true);
+    trafficOps.faults = { monitoring: fault };
+    await until(() => feed.status.lastError?.includes(`status ${fault.status}`) === true);
+    assert.deepEqual([feed.status.isRejecting, feed.status.rejected?.kind], [false, 'refused']);
+  }
+});
+
 test('Traffic Ops fails: the snapshot stays in force, the history shows it, and new snapshots come when it is back', async (t) => {
   const { trafficOps, feed, snapshots } = await started(t);
   await trafficOps.close();

@@ -98,6 +98,15 @@ describe('a gap', () => {
     }
   });
 
+  it('that has lasted ends when the new monitor rejects the same snapshot as the old one', () => {
+    const gaps = new ReachGaps();
+    find(gaps, noLogin, rejecting);
+    assert.equal(find(gaps, noLogin, rejecting, LASTING_MS)?.isLasting, true);
+    assert.equal(find(gaps, rejecting, good, 2 * LASTING_MS)?.isLasting, true);
+    assert.equal(find(gaps, noLogin, rejecting, 3 * LASTING_MS)?.isLasting, true);
+    assert.equal(find(gaps, rejecting, rejecting, 4 * LASTING_MS), null);
+  });
+
   it('does not begin while the monitor starts', () =>
     assert.equal(find(new ReachGaps(), refusedReport('a/tm-a-0'), good, 0, false), null));
 });

@@ -132,7 +132,9 @@ function trafficOpsFailures(report: LeaseReport): Failure[] {
     isRejected
       ? old.reach?.trafficOpsProblem === null
       : trafficOpsProblemOf(old) === null || old.reach?.isSnapshotRejected === true;
-  return [{ subject: 'Traffic Ops', size: 1, text: `cannot use Traffic Ops (${problem})`, isReachedBy }];
+  // A monitor that gets a snapshot and rejects it reaches more than one that gets none.
+  const size = isRejected ? 1 : 2;
+  return [{ subject: 'Traffic Ops', size, text: `cannot use Traffic Ops (${problem})`, isReachedBy }];
 }
 
 function siteFailures({ site }: LeaseReport): Failure[] {
