@@ -20,6 +20,8 @@ const ENTRY = path.join(projectFolder, 'monitor/traffic-monitor.ts');
 
 const GLOBALS: Readonly<Record<string, unknown>> = {
   ...timeGlobals,
+  // A simulated port has no queue of connections, so it needs only one listening socket.
+  'process.platform': 'simulated',
   'Math.random': (): number => currentMachine().options.random(),
 };
 

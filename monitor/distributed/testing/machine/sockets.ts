@@ -171,10 +171,11 @@ export function createServer(options: http.ServerOptions, handler: http.RequestL
     machine.deliver(() => server.emit('connection', socket as Duplex as Socket));
     return (packet) => machine.deliver(() => socket.receive(packet));
   };
-  const listen = ({ port }: { port: number }, done: () => void): void => {
+  const listen = ({ port }: { port: number }): http.Server => {
     machine.listeners.set(port, accept);
     server.once('close', () => machine.listeners.delete(port));
-    done();
+    process.nextTick(() => server.emit('listening'));
+    return server;
   };
   return Object.assign(server, { listen });
 }
