@@ -69,7 +69,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
 
   test('the shadow monitor listens only on loopback', async () => {
     const listening = await server.run('ss', '--tcp', '--listening', '--numeric', '--no-header');
-    assert.deepEqual(listening.match(/\S+:8080\b/g), ['127.0.0.1:8080']);
+    assert.deepEqual(new Set(listening.match(/\S+:8080\b/g)), new Set(['127.0.0.1:8080']));
   });
 
   test('reloads the shadow monitor, unless a file is bad', async () => {

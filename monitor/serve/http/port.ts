@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import type { Server } from 'node:http';
 import {
   type AddressInfo,
@@ -88,6 +87,11 @@ export class Port<S extends Server = Server> {
   }
 }
 
-async function listen(server: NetServer, where: ListenOptions): Promise<void> {
-  await once(server.listen(where), 'listening');
+function listen(server: NetServer, where: ListenOptions): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject).listen(where, () => {
+      server.off('error', reject);
+      resolve();
+    });
+  });
 }

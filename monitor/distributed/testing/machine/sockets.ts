@@ -171,11 +171,10 @@ export function createServer(options: http.ServerOptions, handler: http.RequestL
     machine.deliver(() => server.emit('connection', socket as Duplex as Socket));
     return (packet) => machine.deliver(() => socket.receive(packet));
   };
-  const listen = ({ port }: { port: number }): http.Server => {
+  const listen = ({ port }: { port: number }, done: () => void): void => {
     machine.listeners.set(port, accept);
     server.once('close', () => machine.listeners.delete(port));
-    process.nextTick(() => server.emit('listening'));
-    return server;
+    done();
   };
   return Object.assign(server, { listen });
 }
