@@ -87,7 +87,7 @@ export async function measureSharedGroup(options: SharedGroupOptions): Promise<M
       edges: targets,
       cachegroups: 12,
       deliveryServices: 1,
-      intervals: { health: intervalMs, keepAlive: false, peers: intervalMs / 10, trafficOps: 600_000 },
+      intervals: { health: intervalMs, keepAlive: false, peers: intervalMs / 10, trafficOps: 300_000 },
       profile: { connectionTimeoutMs: checkMs * 2, thresholds: { loadavg: '25.0' } },
     },
   });

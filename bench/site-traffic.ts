@@ -84,7 +84,7 @@ async function worldOf(
 ) {
   const layout = {
     ...{ cachePort: nginx.port, edges: caches, cachegroups: Math.ceil(caches / 20), deliveryServices: 1 },
-    intervals: { health: 6000, peers: 3000, trafficOps: 600_000 },
+    intervals: { health: 6000, peers: 3000, trafficOps: 300_000 },
     monitors: monitors.map(({ name, site, port }) => ({
       ...{ name: monitorName(name), fqdn: '127.0.0.1', ip: '127.0.0.1', port },
       ...{ cachegroup: cachegroupName(site), status: 'ONLINE' },
