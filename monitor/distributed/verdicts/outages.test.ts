@@ -146,6 +146,17 @@ for (const timing of TIMINGS) {
   }
 }
 
+it('takes many late responses after an outage as no proof that the network worked during it', async () => {
+  const site = await new Site('one group', 30, { intervalMs: 1000, timeoutMs: 1500 }, 1).settle();
+  forbidDown(site.cdn);
+  for (let round = 0; round < 10; round++) {
+    site.egress = 'silent';
+    await site.cdn.run(1700);
+    site.egress = 'open';
+    await site.cdn.run(2330);
+  }
+});
+
 describe('a single group, with polls every 3 s and a timeout of 2 s', () => {
   for (const caches of SIZES) {
     for (const { state } of FAILURES) {

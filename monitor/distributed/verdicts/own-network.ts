@@ -34,7 +34,7 @@ const JITTER_MS = 100;
 
 /** Returns when the network worked. A request that has waited for it proves nothing about the time when it was sent. */
 const provenMs = (fastest: RecentMinimum, sentMs: number, arrivedMs: number): number =>
-  Math.max(sentMs, arrivedMs - fastest.add(arrivedMs - sentMs) - JITTER_MS);
+  Math.max(sentMs, arrivedMs - fastest.addAt(arrivedMs, arrivedMs - sentMs) - JITTER_MS);
 
 /** Knows whether this monitor's own network worked at a given time, and when it is cut off from all caches. */
 export class OwnNetwork {
