@@ -186,7 +186,7 @@ export class TrackedCache implements CacheState {
       (finding === null ||
         this.#damped.decides({ ...finding, before: this.#baseline(family) }, this.phase === 'starting'));
 
-    if (needsMorePolls(this) && this.#hasEnoughPolls(poll, evaluation, rules)) this.#endWait(rules);
+    if (needsMorePolls(this) && this.#hasEnoughPolls(poll, evaluation, rules)) this.#endWait(rules, family);
     if (!decides) return NO_EFFECT;
 
     this.decisiveMs = poll.monotonicMs;
@@ -251,7 +251,14 @@ export class TrackedCache implements CacheState {
   }
 
   /** Makes this monitor's polls decide, unless that would cut `health.fall` or another monitor's hold short. */
-  #endWait({ hasAskedPeers }: PollingRules): void {
+  #endWait({ hasAskedPeers, protocol }: PollingRules, judgedNext?: Family): void {
+    // A family that passed before the hold was adopted stays up until its next poll.
+    const evadesHold = (family: Family): boolean =>
+      family !== judgedNext &&
+      this.#isPolledOver(family, protocol) &&
+      isUpOver(this.firstHand ?? this.verdict ?? DOWN, family);
+    const isHeld = isActive(this.hold, this.polls.health.last?.endMs ?? Infinity);
+    if (isHeld && (evadesHold('ipv4') || evadesHold('ipv6'))) return;
     const { maxHoldMs = 0, maxErrorPercent = 0 } = this.monitored.protection ?? {};
     if (this.undecidedFamily === null && (maxHoldMs + maxErrorPercent === 0 || hasAskedPeers()))
       this.phase = nextPhase(this.phase, 'enough-polls');
