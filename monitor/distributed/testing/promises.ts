@@ -109,8 +109,7 @@ export class Promises {
         // Bandwidth is an average over several polls.
         const isAveraged = cache.state === 'full' || verdictIsFull(monitor, cache);
         if (status !== 'REPORTED') this.#checkStatus(monitor, cache, status);
-        else if ((hasPoller && !isLate && !isAveraged) || hasFailedOver)
-          this.#checkHealth(monitor, cache, heard);
+        else if ((hasPoller && !isLate && !isAveraged) || hasFailedOver) this.#checkHealth(monitor, cache);
         else isComplete = false;
       }
     }
@@ -126,7 +125,8 @@ export class Promises {
       this.#broken(monitor, cache.name, `does not show the status ${status}`);
   }
 
-  #checkHealth(monitor: SimulatedMonitor, cache: SimulatedCache, heard: readonly SimulatedMonitor[]): void {
+  #checkHealth(monitor: SimulatedMonitor, cache: SimulatedCache): void {
+    const heard = this.#truth.heardBy(monitor, cache);
     const knowing = heard.filter((one) => one.monitoring.states.get(cache.name) !== undefined);
     const reaching = knowing.filter((one) => this.#truth.isOpen(one, cache));
     if (cache.state === 'healthy' && reaching.length > 0) this.#expect(monitor, cache, true, 'healthy');

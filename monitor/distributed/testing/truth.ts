@@ -27,14 +27,19 @@ export class Truth {
     }
   }
 
-  /** Returns the monitors that one hears: itself, directly, or through a third. Go's routes pass nothing on. */
-  heardBy(monitor: SimulatedMonitor): readonly SimulatedMonitor[] {
+  /**
+   * Returns the monitors that one hears: itself, directly, or through a third. Go's routes pass nothing on, and
+   * no monitor passes on news `about` a cache that its snapshot lacks.
+   */
+  heardBy(monitor: SimulatedMonitor, about?: SimulatedCache): readonly SimulatedMonitor[] {
     const { alive, canConnect, clock } = this.cdn;
     const running = alive.filter(({ machine }) => machine.stalledUntilMs <= clock.nowMs);
     const direct = monitor.isAlive ? running.filter((other) => canConnect(monitor, other)) : [];
     if (monitor.mode !== 'distributed') return direct;
     const relays = direct.filter(({ mode }) => mode === 'distributed');
-    return running.filter((other) => relays.some((third) => canConnect(third, other)));
+    const knows = ({ monitoring }: SimulatedMonitor): boolean =>
+      about === undefined || monitoring.states.get(about.name) !== undefined;
+    return running.filter((other) => relays.some((third) => knows(third) && canConnect(third, other)));
   }
 
   /** The caches whose traffic exceeds the limit of a delivery service. */
