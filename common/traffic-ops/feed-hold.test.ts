@@ -20,8 +20,8 @@ interface Content {
 }
 
 /**
- * Switches both documents at the start of the next poll. Switching between the two requests of a poll would
- * pair the old monitoring config with the new CDN snapshot, which the feed accepts as a snapshot of its own.
+ * Switches both documents at the start of the next poll. If the date stays the same, switching between the
+ * two requests of a poll would pair the old monitoring config with the new CDN snapshot.
  */
 function serve(trafficOps: FakeTrafficOps, content: Content): void {
   trafficOps.beforeNextPoll = () => setDocuments(trafficOps, content);

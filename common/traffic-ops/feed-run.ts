@@ -37,6 +37,8 @@ export class FeedRun {
   #pauseMs = 0;
   /** The polls in a row whose session was refused. Each of them logs in again. */
   #refusals = 0;
+  /** The date of the snapshot that the last complete poll got. */
+  #fetchedDate: number | undefined;
 
   constructor(options: TrafficOpsFeedOptions, state: FeedState, signal: AbortSignal) {
     const clock = options.clock ?? systemClock;
@@ -182,15 +184,17 @@ export class FeedRun {
     const client = this.#state.client ?? this.#client;
     const cdn = await this.#cdnFinder.find(signal);
     const kept = this.#state.accepted;
-    const monitoring = await client.fetchMonitoring(
-      cdn,
-      (document) =>
-        this.#monitoring.decode(
-          document,
-          kept && { document: kept.monitoringDocument, value: kept.snapshot.monitoring },
-        ),
-      signal,
-    );
+    const fetchMonitoring = (): Promise<Fetched['monitoring']> =>
+      client.fetchMonitoring(
+        cdn,
+        (document) =>
+          this.#monitoring.decode(
+            document,
+            kept && { document: kept.monitoringDocument, value: kept.snapshot.monitoring },
+          ),
+        signal,
+      );
+    let monitoring = await fetchMonitoring();
     const { value: crConfig, remoteAddress } = await client.fetchSnapshot(
       cdn,
       (document) =>
@@ -200,6 +204,9 @@ export class FeedRun {
         ),
       signal,
     );
+    // Only the CRConfig has a date. A snapshot between the two requests would give it to the old statuses.
+    if (crConfig.stats.date !== this.#fetchedDate) monitoring = await fetchMonitoring();
+    this.#fetchedDate = crConfig.stats.date;
     return { source: 'traffic-ops', cdn, monitoring, crConfig, remoteAddress };
   }
 

@@ -27,6 +27,8 @@ export class FakeTrafficOps {
   gzip: ((body: string) => Buffer) | undefined;
   /** Runs once, just before the next request for the monitoring config, which starts a poll. */
   beforeNextPoll: (() => void) | undefined;
+  /** Runs once, just before the next request for the CDN snapshot, in the middle of a poll. */
+  betweenDocuments: (() => void) | undefined;
   readonly requests: {
     readonly line: string;
     readonly headers: http.IncomingHttpHeaders;
@@ -78,6 +80,10 @@ export class FakeTrafficOps {
       if (url.endsWith('/configs/monitoring')) {
         this.beforeNextPoll?.();
         this.beforeNextPoll = undefined;
+      }
+      if (url.endsWith('/snapshot')) {
+        this.betweenDocuments?.();
+        this.betweenDocuments = undefined;
       }
       const fault = Object.entries(this.faults).find(([part]) => url.includes(part))?.[1];
       const answer = fault ?? this.#answer(`${method} ${url}`, headers, Buffer.concat(chunks).toString());
