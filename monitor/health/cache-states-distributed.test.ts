@@ -5,6 +5,7 @@ import { parseStatusText } from '../compat/status-texts.ts';
 import { hasOwnVerdict, isPolledLocally } from './cache-state.ts';
 import type { HealthConfig } from './cache-states.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
+import { NO_PROTECTION } from './protection.ts';
 import { statusText } from './status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
@@ -178,6 +179,26 @@ describe('a cache in a handover', () => {
       assert.equal(hasOwnVerdict(watched.of()), false);
       watched.record(failedPoll());
       assert.equal(watched.flags(), 'up 4');
+    });
+  }
+});
+
+describe('a starting monitor that learns of a hold between its polls of both IP families', () => {
+  for (const [first, second] of [
+    ['ipv4', 'ipv6'],
+    ['ipv6', 'ipv4'],
+  ] as const) {
+    it(`has no verdict of its own until it has polled ${first} again`, () => {
+      const protection = { ...NO_PROTECTION, maxHoldMs: 600_000 };
+      const watched = states({ ...configOf([monitoredCache({ protection })]), isShared: true });
+      watched.record(goodPoll({ family: first, endMs: 1000 }));
+      watched.adoptHold(edge1, { errors: null, count: 3, firstMs: 0, untilMs: 60_000 });
+      watched.record(goodPoll({ family: second, endMs: 2000 }));
+      assert.equal(hasOwnVerdict(watched.of()), false);
+      watched.record(goodPoll({ family: first, endMs: 3000 }));
+      assert.equal(hasOwnVerdict(watched.of()), true);
+      const { ipv4Available, ipv6Available } = watched.of().firstHand ?? up;
+      assert.deepEqual([ipv4Available, ipv6Available], [false, false]);
     });
   }
 });
