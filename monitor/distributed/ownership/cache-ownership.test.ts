@@ -19,9 +19,13 @@ it("a handover ends only with a report that cannot be an echo of this monitor's 
     members: new PeerStates(PEERS, () => {}),
     news: { silenceMs: () => 0, knowledge: assert.fail, hasAsked: assert.fail, splitOf: assert.fail },
   });
-  const times = { groupFailoverMs: 0, peerIntervalMs: PEER_MS, startTimeoutMs: 0, handoverTimeoutMs: 60_000 };
+  const intervals = { intervalMs: 1000, peerIntervalMs: PEER_MS };
+  const times = { groupFailoverMs: 0, startTimeoutMs: 0, handoverTimeoutMs: 60_000 };
   const giveTo = (group: number): void =>
-    ownership.configure({ assignment: documentOf([group], 'All'), monitoredCaches, ...times }, 0);
+    ownership.configure(
+      { assignment: documentOf([group], 'All'), monitoredCaches, ...intervals, ...times },
+      0,
+    );
   giveTo(0);
   states.apply(configOf(monitoredCaches), 0);
   for (const endMs of [1000, 2000]) states.record(goodPoll({ endMs }));

@@ -52,9 +52,16 @@ export interface Choice extends Pick<Neglect, 'addresses'> {
   readonly observers: Pick<Observers, 'isWitness'>;
   /** A lower number is better. */
   readonly rankOf: (group: GroupName) => number;
+  /** As in `timing.ts`. */
+  readonly maxSilenceMs: number;
   /** True if a group must have an answer from one of the addresses. */
   readonly needsAnswer: boolean;
 }
+
+/** Returns true if all recent polls of a monitor have failed. If it is cut off, it takes nothing over. */
+const reachesNoCache = ({ heardMs, respondedMs, paths }: Observer, maxSilenceMs: number): boolean =>
+  heardMs - respondedMs > maxSilenceMs &&
+  [...paths.values()].some(({ failingMs }) => failingMs !== null && failingMs > respondedMs);
 
 /** Returns the group that reaches the cachegroup best. Among equals, one that has answers stays, and then the nearest wins. */
 export function chooseStandIn({
@@ -63,6 +70,7 @@ export function chooseStandIn({
   monitors,
   observers,
   rankOf,
+  maxSilenceMs,
   needsAnswer,
 }: Choice): GroupName | undefined {
   const paths = [pathKey('ipv4', cachegroup), pathKey('ipv6', cachegroup)];
@@ -78,6 +86,7 @@ export function chooseStandIn({
       ),
     );
     const order = [
+      Number(members.every((one) => reachesNoCache(one, maxSilenceMs))),
       addresses.filter((address) => address.lostPaths.some(isMember) && !answers(address)).length,
       -paths.filter((path) => members.some((one) => observers.isWitness(one, path))).length,
       rankOf(group),

@@ -129,6 +129,21 @@ it('the nearest group takes over, and the next one when that loses its path too'
   assert.equal(pollersOf(await cdn.run(40_000), 'a1-0'), 'a-0 b-0');
 });
 
+for (const options of [{}, { groupsPerSite: 1 }, { families: ['ipv4', 'ipv6'] }] as const) {
+  it(`a group that is cut off is not the stand-in for a dead one, with ${JSON.stringify(options)}`, async () => {
+    const cdn = new SimulatedCdn({ groups: GROUPS, ...options, groupFailoverMs: 20_000 });
+    cdn.roundTripMs = (one, other) => (one === other ? 2 : [one, other].includes('c') ? 300 : 20);
+    await started(cdn);
+    kill(cdn, 'a');
+    change(cdn, 'a1', { state: 'silent' });
+    cdn.pathOf = ({ group }) => (group === 'b' ? 'silent' : 'open');
+    cdn.canConnect = ({ group }, to) => group !== 'b' || to.group === 'b';
+    const { alive, caches } = await cdn.run(29_000);
+    assert.equal(pollersOf(cdn, 'a1-0'), 'c-0');
+    assertDown({ alive: alive.filter(({ group }) => group === 'c'), caches }, ['a1-0', 'a1-1']);
+  });
+}
+
 it('a stand-in finds a new violation, and lifts it again', async () => {
   const cdn = await cdnOf({ hasStatPolls: true });
   cdn.pathOf = ({ group }, { name }) => (group === 'a' && name === 'a1-0' ? 'forbidden' : 'open');

@@ -7,6 +7,7 @@ import type { Placement } from '../../../common/sites/split.ts';
 import { NEVER, type Observer } from '../verdicts/observation.ts';
 import { OWN_SITE, type SiteSplit } from '../verdicts/other-sites.ts';
 import type { Knowledge } from '../verdicts/reports.ts';
+import { maxSilenceMs } from '../verdicts/timing.ts';
 import { UnreachableGroups } from './failover.ts';
 import type { Responsibility, Takeover } from './responsibility.ts';
 import { chooseStandIn, neglectedAddresses } from './stand-in.ts';
@@ -25,6 +26,8 @@ export interface TakeoverConfig {
   readonly sites?: SitePlacements | null;
   /** The time without news after which a group's cachegroups are taken over. 0 disables this. */
   readonly groupFailoverMs: number;
+  /** The interval of health polls. */
+  readonly intervalMs: number;
   /** The interval at which monitors poll each other. */
   readonly peerIntervalMs: number;
 }
@@ -136,6 +139,7 @@ export class Takeovers {
         monitors,
         observers,
         rankOf,
+        maxSilenceMs: maxSilenceMs(config),
         addresses: neglected.addresses,
         needsAnswer: !isAbsent,
       });

@@ -37,8 +37,8 @@ export class Truth {
     const direct = monitor.isAlive ? running.filter((other) => canConnect(monitor, other)) : [];
     if (monitor.mode !== 'distributed') return direct;
     const relays = direct.filter(({ mode }) => mode === 'distributed');
-    const knows = ({ monitoring }: SimulatedMonitor): boolean =>
-      about === undefined || monitoring.states.get(about.name) !== undefined;
+    const knows = (third: SimulatedMonitor): boolean =>
+      about === undefined || this.cdn.snapshotOf(third).statuses.get(about.name) !== 'missing';
     return running.filter((other) => relays.some((third) => knows(third) && canConnect(third, other)));
   }
 

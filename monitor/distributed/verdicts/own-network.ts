@@ -4,7 +4,7 @@ import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
 import { reachedCache } from '../../pipeline/poll-review.ts';
 import { NEVER } from './observation.ts';
-import type { VerdictRules } from './timing.ts';
+import { maxSilenceMs, type VerdictRules } from './timing.ts';
 
 /** The recent moments at which something worked. */
 class Moments {
@@ -237,7 +237,3 @@ export class OwnNetwork {
     return `no cache has answered ${since}: either all are down, or this monitor is cut off from the caches`;
   }
 }
-
-/** A monitor is cut off if no cache responds for longer than this. */
-const maxSilenceMs = (rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'>): number =>
-  2 * rules.intervalMs + rules.peerIntervalMs;

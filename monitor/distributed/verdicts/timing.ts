@@ -24,6 +24,10 @@ export const usesSecondOpinions = ({ protocol, secondOpinionMs }: VerdictRules):
 export const freshMs = (rules: VerdictRules, families: number, timeoutMs: number, stretch: number): number =>
   families * rules.intervalMs + timeoutMs + 3 * rules.peerIntervalMs * stretch;
 
+/** A monitor is cut off if no cache responds for longer than this. */
+export const maxSilenceMs = (rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'>): number =>
+  2 * rules.intervalMs + rules.peerIntervalMs;
+
 /** News of a failure travels to a checker and its answer travels back, each perhaps through a third group. */
 const ROUND_TRIPS = 3;
 
