@@ -64,6 +64,17 @@ export const EXCEPTIONS: readonly Exception[] = [
     },
   },
   {
+    reason: 'An older poller has missed the end of a maintenance. Its ADMIN_DOWN has no date, so it counts.',
+    applies: ({ cdn, heard, cache, served }) =>
+      served.status.startsWith('ADMIN_DOWN') &&
+      heard.some(
+        (one) =>
+          one.mode !== 'distributed' &&
+          one.polls(cache.name) &&
+          cdn.snapshotOf(one).statuses.get(cache.name) === 'ADMIN_DOWN',
+      ),
+  },
+  {
     reason:
       'The monitor holds back a snapshot, because it has missed the one that drained some of the lost caches.',
     applies: ({ monitor, expected }) =>

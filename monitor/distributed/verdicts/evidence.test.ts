@@ -170,6 +170,17 @@ it('a status in a held-back snapshot applies on top of a snapshot that one group
   assertDown(await cdn.run(9000), ['c1-0']);
 });
 
+it("an older owner's ADMIN_DOWN counts until that owner gets the snapshot that ends it", async () => {
+  const cdn = await cdnOf({ modes: { 'a-0': 'legacy' }, snapshotIntervalMs: 1000 });
+  cdn.snapshots.set('a', { date: FIRST_SNAPSHOT.date + 1, statuses: new Map([['a1-0', 'ADMIN_DOWN']]) });
+  assertDown(await cdn.run(9000), ['a1-0']);
+  const newest = { date: FIRST_SNAPSHOT.date + 2, statuses: new Map() };
+  cdn.snapshots.set('c', newest);
+  await keepsDown(cdn, ['a1-0'], 30_000);
+  cdn.snapshots.set('a', newest);
+  assertDown(await cdn.run(9000), []);
+});
+
 it('a cache that dies and returns has no lost path, and a drained one does not fail', async () => {
   const cdn = await cdnOf({
     groups: { ...GROUPS, a: { ...GROUPS.a, members: 3 } },
