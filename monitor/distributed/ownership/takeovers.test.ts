@@ -102,6 +102,23 @@ it('a stand-in without rates lifts no overload on an owner in legacy mode', asyn
   assert.match(pollersOf(await cdn.run(40_000), 'a1-0'), /^a-0 [bc]-0$/);
 });
 
+for (const mode of ['legacy', 'go'] as const) {
+  for (const options of [{}, { families: ['ipv4', 'ipv6'], format: 'stats_over_http' }] as const) {
+    it(`checks lift no overload when an owner in mode ${mode} loses its path, with ${JSON.stringify(options)}`, async () => {
+      const cdn = await cdnOf({ modes: { 'a-0': mode }, ...options });
+      change(cdn, 'a1-0', { state: 'full' });
+      await cdn.run(70_000);
+      cdn.onVerdict = ({ name }, cache, isAvailable) => assert.ok(cache !== 'a1-0' || !isAvailable, name);
+      cutOwnersPath(cdn);
+      assert.match(pollersOf(await cdn.run(40_000), 'a1-0'), /^a-0 [bc]-0$/);
+      cdn.onVerdict = null;
+      change(cdn, 'a1-0', { state: 'healthy' });
+      const { alive, caches } = await cdn.run(70_000);
+      assertDown({ alive: alive.filter(({ group }) => group !== 'a'), caches }, []);
+    });
+  }
+}
+
 it("a dead cache's traffic ends before its report expires", async () => {
   const cdn = await overLimits({});
   change(cdn, 'a1-1', { state: 'refusing' });

@@ -184,7 +184,9 @@ export class ObservedCaches {
       const part = addressVerdict(address, usesSecondOpinions(rules));
       if (part === null) continue;
       parts.push(part);
-      if (address.decision.row === 'down')
+      // An older owner may only have lost its path, so its last finding stays until the checks have had their time.
+      const keepsFinding = address.last?.result === 'unhealthy' && address.isWaiting(nowMs);
+      if (address.decision.row === 'down' && !keepsFinding)
         address.keepLastState({ ...part.by, result: 'unhealthy', verdict: part.verdict });
     }
     publish(this.#options, cache, decidingParts(parts), nowMs);
