@@ -59,6 +59,15 @@ const statusesIn = (config: MonitoringConfig | undefined): string[] =>
 const pollingUrlIn = (config: MonitoringConfig | undefined): string | undefined =>
   [...(config?.profiles.values() ?? [])][0]?.pollingUrl;
 
+test('a snapshot between the two requests of a poll never gives the old statuses its date', async (t) => {
+  const { trafficOps, snapshots } = await started(t, { date: 100, caches: 2 });
+  const next = { date: 101, caches: 2, statuses: { 'edge-2': 'ADMIN_DOWN' } };
+  trafficOps.betweenDocuments = () => setDocuments(trafficOps, next);
+  await until(() => snapshots.length > 1);
+  assert.equal(snapshots[1]?.crConfig.stats.date, 101);
+  assert.deepEqual(statusesIn(snapshots[1]?.monitoring), ['REPORTED', 'ADMIN_DOWN']);
+});
+
 test('a snapshot without polling URL is held back, but statuses in it apply at once', async (t) => {
   const { trafficOps, feed, snapshots, files, logLines } = await started(t, { date: 100 });
   const good = snapshots[0];

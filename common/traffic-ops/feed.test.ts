@@ -66,18 +66,6 @@ test('only the document that changed is a new object', async (t) => {
   assert.equal(snapshots[1]?.crConfig.stats.date, 101);
 });
 
-test('a snapshot between the two requests of a poll never gives the old statuses its date', async (t) => {
-  const { trafficOps, snapshots } = await started(t);
-  trafficOps.betweenDocuments = () => {
-    trafficOps.snapshot = crConfigText(101);
-    trafficOps.monitoring = JSON.stringify(monitoringDocument()).replaceAll('REPORTED', 'ADMIN_DOWN');
-  };
-  const dated = () => snapshots.find(({ crConfig }) => crConfig.stats.date === 101);
-  await until(() => dated() !== undefined);
-  const statuses = [...(dated()?.monitoring.caches.values() ?? [])].map(({ status }) => status);
-  assert.ok(statuses.includes('ADMIN_DOWN') && !statuses.includes('REPORTED'), statuses.join());
-});
-
 test('snapshots are delivered one at a time, in order, and a failing consumer does not stop the feed', async (t) => {
   let running = 0;
   const dates: unknown[] = [];
