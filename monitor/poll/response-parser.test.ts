@@ -128,7 +128,7 @@ describe('the parser of responses', () => {
       // llhttp differs from Go on a tab after `chunked`, and on a list of encodings in HTTP/1.0.
       if (read === null || /chunked *\t|Encoding:[^\r]*,/.test(text)) return;
       // A repeated header is such a list too.
-      if (/^HTTP\/1\.0.*Transfer-Encoding:.*Transfer-Encoding:/s.test(text)) return;
+      if (/^HTTP\/1\.0.*Transfer-Encoding:.*Transfer-Encoding:/ms.test(text)) return;
       const expected = await strict(text.slice(0, read.size));
       if (expected === null) return;
       accepted++;
