@@ -1,19 +1,20 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { cdnName } from '../../common/ids.ts';
-import { isFullRun } from '../../common/testing/full-run.ts';
+import { reportTime } from '../../common/testing/timings.ts';
 import { routerServiceName } from '../../operator/resources/names.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { chartFolder, type Values } from '../chart/helm.ts';
 import { imageValues } from './image-name.ts';
 import { programArchive } from './program-image.ts';
 import { whyNoCluster } from './requirements.ts';
-import { intervals, isReady, type Pod } from './testing/cdn-fixture.ts';
+import { isReady, type Pod } from './testing/cdn-fixture.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
 import { buildEarlierRelease, type EarlierRelease } from './testing/earlier-release.ts';
 import { type FailingCaches, watchFailingCaches } from './testing/faults/router-view.ts';
 import { objectsWithIds } from './testing/inventory.ts';
 import { LocalCluster } from './testing/local-cluster.ts';
+import { cdnSize, detectionLimitMs, intervals, PEER_TIMEOUTS_MS } from './testing/workload.ts';
 
 /** Commit or tag of the release to upgrade from. */
 const commit = process.env['EARLIER_RELEASE'];
@@ -23,11 +24,6 @@ if (missing !== null) console.log(`SKIPPED: an upgrade from an earlier release: 
 const earlierImage = 'localhost/traffic-monitor-operator:earlier';
 const groups = { amer: 'new-york', apac: 'tokyo', emea: 'london' };
 const timeoutMs = 300_000;
-/**
- * All monitors exchange each change of a cache. At five changes a second, six monitors and the cluster need more
- * than two cores while three monitors start, and requests time out for lack of CPU.
- */
-const faultEveryMs = isFullRun ? 200 : 1000;
 
 describe('an upgrade from an earlier release', { skip: missing ?? false, timeout: 1_800_000 }, () => {
   let earlier: EarlierRelease;
@@ -75,7 +71,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
     raisePriority();
     cdn = await SimulatedCdn.start({
       address: cluster.hostAddress,
-      world: { edges: 150, cachegroups: 30, intervals, profile: { connectionTimeoutMs: intervals.timeout } },
+      world: { ...cdnSize, intervals, profile: { connectionTimeoutMs: intervals.timeout } },
     });
     await cluster.createNamespace();
     const { username, password } = cdn.trafficOps;
@@ -89,7 +85,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
     // kube-proxy learns of ready pods a moment later than this test.
     const isServed = async (): Promise<boolean> => (await ask('/publish/CrStates', 2000)).status === 200;
     await cluster.until('the first answer through the Service', isServed, timeoutMs);
-    failing = watchFailingCaches(cdn, ask, faultEveryMs);
+    failing = watchFailingCaches(cdn, ask);
   });
 
   after(async () => {
@@ -104,12 +100,18 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
   const watched = async (what: string, step: () => Promise<void>): Promise<readonly string[]> => {
     const before = await objectsWithIds(cluster);
     await step();
-    const { samples, refusals, falseDownExamples, longestGapMs } = failing.view.observations();
+    const { samples, refusals, falseDownExamples, longestGapMs, slowestMs, slowestWhere, stalledMs } =
+      failing.view.observations();
     // Requests between two steps count for the next one.
     failing.view.begin();
     const now = await objectsWithIds(cluster);
     console.log(`${what}: ${samples} requests, longest gap ${longestGapMs.toFixed(0)} ms`);
+    reportTime(`${what}: slowest detection`, slowestMs);
     assert.deepEqual([refusals, falseDownExamples], [[], []]);
+    assert.ok(
+      slowestMs <= detectionLimitMs(PEER_TIMEOUTS_MS + stalledMs),
+      `broken but available: ${slowestWhere}`,
+    );
     return [...before].filter(([name, uid]) => now.get(name) !== uid).map(([name]) => name);
   };
   const upgrade = () => run(cluster.image.name, 'upgrade', 'tm', chartFolder);

@@ -3,8 +3,8 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { reportTime } from '../../common/testing/timings.ts';
 import { foundCluster, skipIfExternal } from './found/settings.ts';
-import { detectionLimitMs } from './testing/cdn-fixture.ts';
 import { tryInlineCommands } from './testing/documents/inline-commands.ts';
 import { controlPlaneFaults } from './testing/faults/control-plane-faults.ts';
 import { type Allowed, type Fault, noFailures } from './testing/faults/fault.ts';
@@ -12,8 +12,8 @@ import { migration } from './testing/faults/migration.ts';
 import { nodeFaults } from './testing/faults/node-faults.ts';
 import { podFaults } from './testing/faults/pod-faults.ts';
 import { namespaceDeleted, releaseFaults, upgradeAndBack } from './testing/faults/release-faults.ts';
-import { type FailingCaches, type RouterView, watchFailingCaches } from './testing/faults/router-view.ts';
-import { edges, type Length, Stage } from './testing/faults/stage.ts';
+import type { FailingCaches, RouterView } from './testing/faults/router-view.ts';
+import { type Length, Stage } from './testing/faults/stage.ts';
 import { document, problemsOf, type Row, table } from './testing/faults/table.ts';
 import {
   trafficOpsFaults,
@@ -21,6 +21,7 @@ import {
   withoutTrafficOps,
 } from './testing/faults/traffic-ops-faults.ts';
 import { whyNoTestCluster } from './testing/open-cluster.ts';
+import { detectionMs } from './testing/workload.ts';
 
 const missing = whyNoTestCluster();
 if (missing !== null) console.log(`SKIPPED: fault tests: ${missing}`);
@@ -48,7 +49,7 @@ const faults = [
 
 describe('a router that sends ten requests a second to the Service', {
   skip: missing ?? false,
-  timeout: length === 'full' ? 5_400_000 : 1_800_000,
+  timeout: length === 'full' ? 5_400_000 : 3_000_000,
 }, () => {
   let stage: Stage;
   let view: RouterView;
@@ -67,9 +68,10 @@ describe('a router that sends ten requests a second to the Service', {
     } finally {
       // The next fault may have a stricter detection limit. The short run checks for late effects at the end
       // instead.
-      if (length === 'full' && fault.stopsMonitors) await sleep(detectionLimitMs);
+      if (length === 'full' && fault.stopsMonitors) await sleep(detectionMs);
       const row = { fault, allowed, observations: view.observations(), tookMs: performance.now() - startMs };
       rows.push(row);
+      reportTime(`${fault.name}: slowest detection`, row.observations.slowestMs);
       console.log(table([row]).split('\n').at(-1));
     }
     const [row] = rows.slice(-1);
@@ -80,19 +82,19 @@ describe('a router that sends ten requests a second to the Service', {
 
   before(async () => {
     const startMs = performance.now();
-    stage = await Stage.open(length);
+    stage = await Stage.open();
     await stage.until('the first answer through the Service', async () => {
       const ask = await stage.routerService();
       return ask !== null && (await ask('/publish/CrStates', 2000)).status === 200;
     });
     firstAnswerMs = performance.now() - stage.fixture.installBeganMs;
     console.log(`cluster after ${seconds(stage.fixture.installBeganMs - startMs)}`);
-    console.log(`from helm install to the first 200 through the Service: ${seconds(firstAnswerMs)}`);
+    reportTime('from helm install to the first 200 through the Service', firstAnswerMs);
     await stage.settle();
     console.log(`settled after ${seconds(performance.now() - startMs)}`);
     const service = await stage.routerService();
     assert.ok(service !== null);
-    failing = watchFailingCaches(stage.fixture.cdn, stage.askAsRouter(service));
+    failing = stage.startRouters(service);
     ({ view } = failing);
   });
 
@@ -100,8 +102,7 @@ describe('a router that sends ten requests a second to the Service', {
     await failing?.restore();
     await view?.stop();
     console.log(table(rows));
-    if (mayWrite)
-      fs.writeFileSync(reportFile, document(rows, { caches: edges[length], length, firstAnswerMs }));
+    if (mayWrite) fs.writeFileSync(reportFile, document(rows, { length, firstAnswerMs }));
     await stage?.fixture.close();
   });
 

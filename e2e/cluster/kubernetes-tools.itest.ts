@@ -11,10 +11,10 @@ import { runCommands, type Shell } from '../documents/shell.ts';
 import { skipIfExternal } from './found/settings.ts';
 import { imageValues } from './image-name.ts';
 import { whyNoCluster } from './requirements.ts';
-import { intervals } from './testing/cdn-fixture.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
 import { type FailingCaches, watchFailingCaches } from './testing/faults/router-view.ts';
 import { LocalCluster } from './testing/local-cluster.ts';
+import { intervals } from './testing/workload.ts';
 
 const title = 'kubectl and Helm on three nodes, while a router reads CrStates:';
 const skip = skipIfExternal(title) || (whyNoCluster() ?? false);

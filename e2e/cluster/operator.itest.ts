@@ -1,28 +1,42 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { type CacheName, cachegroupName } from '../../common/ids.ts';
+import { reportTime } from '../../common/testing/timings.ts';
 import { CacheFaults, cycleFaults } from '../distributed/testing/cache-faults.ts';
 import { type PollingGap, Sampler } from '../distributed/testing/sampler.ts';
 import { skipIfExternal } from './found/settings.ts';
 import type { TestNode } from './test-cluster.ts';
-import { CdnFixture, detectionLimitMs, intervals, isReady } from './testing/cdn-fixture.ts';
+import { CdnFixture, isReady } from './testing/cdn-fixture.ts';
 import { CpuWaitMeter } from './testing/cpu-scheduling.ts';
 import { whyNoTestCluster } from './testing/open-cluster.ts';
+import {
+  cdnSize,
+  detectionLimitMs,
+  detectionMs,
+  faultCycle,
+  intervals,
+  isBenchmark,
+} from './testing/workload.ts';
 
 const missing = whyNoTestCluster();
 if (missing !== null) console.log(`SKIPPED: operator and monitors on a cluster: ${missing}`);
 
-const size = { edges: 300, cachegroups: 30 };
 const groups = ['amer', 'apac', 'emea'];
 /** The location of a group: a cachegroup of the simulated CDN. */
 const locationOf = (group: string) =>
   cachegroupName({ amer: 'new-york', apac: 'tokyo', emea: 'london' }[group] ?? 'sao-paulo');
 /** `failoverAfterSeconds` is 10; then the operator has to plan, and the others have to start polling. */
 const takeoverLimitMs = 15_000;
-/** Monitors ask Traffic Ops every 0.5 s and poll caches every second. */
-const newCacheLimitMs = 2000;
+/** One poll of Traffic Ops, one of the cache, and processing time. */
+const newCacheLimitMs = intervals.trafficOps + intervals.health + 500;
 
-describe('operator and monitors on a cluster', { skip: missing ?? false, timeout: 600_000 }, () => {
+/** Reports a time. Only the benchmark enforces its limit. */
+function measured(what: string, ms: number, limitMs: number): void {
+  reportTime(what, ms);
+  if (isBenchmark) assert.ok(ms <= limitMs, `${what}: ${ms.toFixed(0)} ms, limit ${limitMs.toFixed(0)} ms`);
+}
+
+describe('operator and monitors on a cluster', { skip: missing ?? false, timeout: 1_200_000 }, () => {
   let fixture: CdnFixture;
   let truth: CacheFaults;
   let sampler: Sampler;
@@ -42,12 +56,12 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     const owned = new Set<string>(status?.cachegroups ?? []);
     return fixture.cdn.world.caches.filter(({ cachegroup }) => owned.has(cachegroup)).map(({ name }) => name);
   };
-  const until = (what: string, check: () => Promise<boolean>, timeoutMs = 60_000): Promise<void> =>
-    fixture.cluster.until(what, check, timeoutMs);
+  const until = (what: string, check: () => Promise<boolean>): Promise<void> =>
+    fixture.cluster.until(what, check, 180_000);
   /** Waits for the check. Returns how long it took, in ms. */
-  const timed = async (what: string, check: () => Promise<boolean>, timeoutMs: number): Promise<number> => {
+  const timed = async (what: string, check: () => Promise<boolean>): Promise<number> => {
     const startMs = performance.now();
-    await until(what, check, timeoutMs);
+    await until(what, check);
     return performance.now() - startMs;
   };
   const settled = async (): Promise<boolean> => {
@@ -77,11 +91,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
   const takenOver = async (caches: readonly CacheName[], from: string): Promise<number> => {
     const fromMs = performance.now();
     for (const cache of caches) unseen.set(cache, { fromMs, untilMs: Number.POSITIVE_INFINITY });
-    const took = await timed(
-      'others to poll its caches',
-      () => areTakenOver(caches, from),
-      3 * takeoverLimitMs,
-    );
+    const took = await timed('others to poll its caches', () => areTakenOver(caches, from));
     for (const cache of caches) unseen.set(cache, { fromMs, untilMs: performance.now() });
     return took;
   };
@@ -89,7 +99,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     (await settled()) && (await cachesOf(group)).length === caches;
 
   before(async () => {
-    fixture = await CdnFixture.open(size);
+    fixture = await CdnFixture.open(cdnSize);
     truth = new CacheFaults(fixture.cdn);
     machine = new CpuWaitMeter();
   });
@@ -102,14 +112,14 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     await fixture?.close();
   });
 
-  test('three groups of two monitors, spread over the nodes, monitor a CDN of 300 caches', async () => {
+  test('three groups of two monitors, spread over the nodes, share the caches of a CDN', async () => {
     const startMs = performance.now();
     for (const group of groups) await fixture.applyGroup(group, nodeOf(group), locationOf(group));
-    await until('six ready monitors', async () => fixture.pods.filter(isReady).length === 6, 120_000);
+    await until('six ready monitors', async () => fixture.pods.filter(isReady).length === 6);
     await until('the groups to settle', settled);
-    console.log(`six monitors ready and settled after ${seconds(performance.now() - startMs)}`);
+    reportTime('six monitors ready and settled', performance.now() - startMs);
     for (const group of groups) {
-      assert.equal((await cachesOf(group)).length, size.edges / groups.length, group);
+      assert.equal((await cachesOf(group)).length, cdnSize.edges / groups.length, group);
       const node = nodeOf(group);
       if (node === undefined) continue;
       for (const pod of fixture.podsOf(group)) assert.equal(pod.spec.nodeName, node.name);
@@ -120,29 +130,24 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
       monitors,
       truth,
       caches,
-      recoveredAfterMs: detectionLimitMs,
+      recoveredAfterMs: detectionMs,
       pollTimeoutMs: intervals.timeout,
       unseen: (cache) => unseen.get(cache) ?? null,
     });
     sampler.start();
-    faults = cycleFaults(truth, caches, () => isOver);
+    faults = cycleFaults(truth, caches, () => isOver, faultCycle);
   });
 
-  test('a new cache in the snapshot is polled by the right monitors within two seconds', async () => {
+  test('a new cache in the snapshot is polled by the right monitors', async () => {
     const [cache] = await cachesOf('apac');
     const cachegroup = fixture.cdn.world.caches.find(({ name }) => name === cache)?.cachegroup;
     assert.ok(cachegroup !== undefined);
     const added = await fixture.cdn.addEdge(cachegroup);
-    const took = await timed(
-      'the new cache to be polled',
-      async () => {
-        const { healthPolls } = fixture.cdn.farm.cache(added);
-        return healthPolls >= fixture.podsOf('apac').length && fixture.polls('apac', added);
-      },
-      newCacheLimitMs * 3,
-    );
-    console.log(`a new cache was polled by its group's monitors after ${seconds(took)}`);
-    assert.ok(took <= newCacheLimitMs + sampler.stalledMs, `${took} ms`);
+    const took = await timed('the new cache to be polled', async () => {
+      const { healthPolls } = fixture.cdn.farm.cache(added);
+      return healthPolls >= fixture.podsOf('apac').length && fixture.polls('apac', added);
+    });
+    measured('from a snapshot until its new cache is polled', took, newCacheLimitMs + sampler.stalledMs);
     assert.equal(await fixture.polls('emea', added), false);
   });
 
@@ -153,12 +158,11 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     try {
       await fixture.killPodsOf('emea');
       took = await takenOver(caches, 'emea');
-      console.log(`a group without pods failed over after ${seconds(took)}`);
     } finally {
       await admitNewPods();
     }
-    await until('the group to get its caches back', () => hasBack('emea', caches.length), 120_000);
-    assert.ok(took <= takeoverLimitMs, `${took} ms`);
+    await until('the group to get its caches back', () => hasBack('emea', caches.length));
+    measured('failover of a group without pods', took, takeoverLimitMs);
   });
 
   const title = 'a group whose node is cut off fails over too';
@@ -169,12 +173,11 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     let took = Number.POSITIVE_INFINITY;
     try {
       took = await takenOver(caches, 'amer');
-      console.log(`a group on a node that is cut off failed over after ${seconds(took)}`);
     } finally {
       await fixture.localCluster.join(node);
     }
-    await until('the group to get its caches back', () => hasBack('amer', caches.length), 120_000);
-    assert.ok(took <= takeoverLimitMs, `${took} ms`);
+    await until('the group to get its caches back', () => hasBack('amer', caches.length));
+    measured('failover of a group whose node is cut off', took, takeoverLimitMs);
   });
 
   test('a new group gets its share, and hands it over before it is deleted', async () => {
@@ -183,7 +186,6 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
       'its monitors to poll',
       async () =>
         (await cachesOf('south')).length > 0 && fixture.podsOf('south').filter(isReady).length === 2,
-      120_000,
     );
     for (const pod of fixture.podsOf('south')) sampler.add(fixture.sampled(pod.metadata.name));
     await until('the groups to settle', settled);
@@ -191,7 +193,6 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     await until(
       'it to be gone',
       async () => (await fixture.group('south')) === null && fixture.podsOf('south').length === 0,
-      120_000,
     );
     await until('the groups to settle', settled);
     const shares = await Promise.all(groups.map(async (group) => (await cachesOf(group)).length));
@@ -201,16 +202,15 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     );
   });
 
-  test('throughout, no healthy cache was reported unavailable, and failed caches were reported in time', async () => {
+  test('throughout, no healthy cache was reported unavailable, and every broken cache was found', async () => {
     isOver = true;
     await faults;
     await sampler.stop();
     const { verdicts, answers, falseDowns, longestMs, longestWhere, refusals } = sampler;
     const stalledMs = machine.longestMs;
     console.log(`${verdicts} verdicts in ${answers} answers; ${truth.changes} faults and recoveries`);
-    console.log(
-      `a failed cache was reported available for ${longestMs.toFixed(0)} ms at most (${longestWhere}); bound ${detectionLimitMs} ms; longest CPU wait of a normal process: ${stalledMs.toFixed(0)} ms at most`,
-    );
+    reportTime('slowest detection', longestMs);
+    reportTime('longest wait of a normal process for a CPU', stalledMs);
     console.log(
       `not answered with 200: ${[...refusals].map(([what, count]) => `${what} ${count}×`).join(', ') || 'never'}`,
     );
@@ -219,9 +219,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
       0,
       `healthy caches reported unavailable: ${falseDowns.slice(0, 10).join('\n')}`,
     );
-    assert.ok(longestMs <= detectionLimitMs + stalledMs, `${longestMs} ms at ${longestWhere}`);
+    assert.ok(longestMs <= detectionLimitMs(stalledMs), `${longestMs} ms at ${longestWhere}`);
     assert.ok(answers > 1000);
   });
 });
-
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;

@@ -14,10 +14,10 @@ import { skipIfExternal } from './found/settings.ts';
 import { imageValues } from './image-name.ts';
 import { whyNoCluster } from './requirements.ts';
 import type { HttpGet } from './test-cluster.ts';
-import { intervals } from './testing/cdn-fixture.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
 import { RouterView } from './testing/faults/router-view.ts';
 import { LocalCluster } from './testing/local-cluster.ts';
+import { intervals } from './testing/workload.ts';
 
 const title = 'two releases as sites on different nodes, while a router reads london:';
 const skip = skipIfExternal(title) || (whyNoCluster() ?? (hasOpenssl() ? false : 'openssl is missing'));
@@ -159,7 +159,7 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
       // A busy machine causes timeouts too.
       const errors = refusals.filter((refusal) => !/timeout|timed out|abort/i.test(refusal.what));
       console.log(`${what}: ${samples} requests, ${refusals.length - errors.length} timeouts`);
-      reportTime(`${what}: longest time without a poll (every 1 s)`, gaps.takeLongestMs());
+      reportTime(`${what}: longest time without a poll (every ${intervals.health} ms)`, gaps.takeLongestMs());
       assert.deepEqual([errors, falseDownExamples], [[], []]);
     });
 

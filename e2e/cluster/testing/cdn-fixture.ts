@@ -9,22 +9,14 @@ import type { TestCluster, TestNode } from '../test-cluster.ts';
 import { raisePriority } from './cpu-scheduling.ts';
 import { inventory } from './inventory.ts';
 import { openCluster } from './open-cluster.ts';
+import { intervals } from './workload.ts';
 
 /** Name of the chart's release. */
 const releaseName = 'tm';
 const monitorPort = 8080;
 const requestTimeoutMs = 2000;
-const checkIntervalMs = 300;
+const checkIntervalMs = 500;
 const noPods = 'no-new-pods';
-
-/** Polling intervals and timeout of the simulated CDN, in ms. */
-export const intervals = { health: 1000, stat: 5000, peers: 1000, trafficOps: 500, timeout: 1500 };
-
-/**
- * The deadline for all monitors to report that a cache failed or recovered: one poll interval, the poll
- * timeout, two peer intervals (within and between groups) and processing time.
- */
-export const detectionLimitMs = intervals.health + intervals.timeout + 2 * intervals.peers + 500;
 
 export interface Pod extends KubeObject {
   readonly spec: { readonly nodeName?: string; readonly containers?: readonly { readonly image: string }[] };

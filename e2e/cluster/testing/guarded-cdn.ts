@@ -2,7 +2,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { portOf } from '../../../sim/listening.ts';
 import type { MonitoringDocument } from '../../../sim/monitoring-document.ts';
 import { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
-import { intervals } from './cdn-fixture.ts';
+import { intervals } from './workload.ts';
 
 const refusal = (status: string): string =>
   `HTTP/1.1 ${status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n`;

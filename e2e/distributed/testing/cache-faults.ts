@@ -63,22 +63,22 @@ export class CacheFaults {
   }
 }
 
-const EVERY_MS = 200;
 /** A prime step, so that neighbouring caches do not fail together. */
 const STRIDE = 7;
-/** Each cache stays broken for twice this many steps (12 s by default), longer than any monitor needs to notice. */
-const MAX_BROKEN = 30;
 
-/** Keeps breaking caches, and restores the oldest when 30 are broken. Restores all at the end. */
+/**
+ * Breaks a cache every `everyMs`, or restores the oldest one if `maxBroken` are broken. So each stays broken for
+ * about twice `maxBroken` steps. Restores all at the end.
+ */
 export async function cycleFaults(
   truth: CacheFaults,
   caches: readonly CacheName[],
   isOver: () => boolean,
-  everyMs: number = EVERY_MS,
+  { maxBroken, everyMs }: { readonly maxBroken: number; readonly everyMs: number },
 ): Promise<void> {
   const broken: CacheName[] = [];
   for (let step = 0; !isOver(); await sleep(everyMs)) {
-    const oldest = broken.length >= MAX_BROKEN ? broken.shift() : undefined;
+    const oldest = broken.length >= maxBroken ? broken.shift() : undefined;
     const cache = oldest ?? caches[(step++ * STRIDE) % caches.length];
     if (cache === undefined) return;
     if (oldest === undefined) broken.push(cache);

@@ -9,7 +9,7 @@ export const controlPlaneFaults: readonly Fault[] = [
       await stage.scaleOperator(0);
       try {
         // No monitor timer that depends on the operator is longer than a minute.
-        await sleep(length === 'full' ? 180_000 : 15_000);
+        await stage.keepFault(length === 'full' ? 180_000 : 15_000);
       } finally {
         await stage.scaleOperator(2);
       }
@@ -24,7 +24,7 @@ export const controlPlaneFaults: readonly Fault[] = [
       const { localCluster: cluster } = stage.fixture;
       await cluster.stopApiServer();
       try {
-        await sleep(length === 'full' ? 80_000 : 20_000);
+        await stage.keepFault(length === 'full' ? 80_000 : 20_000);
       } finally {
         await cluster.startApiServer();
         stage.apiServerIsBack();
@@ -46,10 +46,11 @@ export const controlPlaneFaults: readonly Fault[] = [
     name: 'DNS down',
     about: 'the DNS of the cluster is stopped for 10 s (full: 30 s)',
     localOnly: true,
-    async run({ fixture: { localCluster: cluster } }, length) {
+    async run(stage, length) {
+      const { localCluster: cluster } = stage.fixture;
       await cluster.stopDns();
       try {
-        await sleep(length === 'full' ? 30_000 : 10_000);
+        await stage.keepFault(length === 'full' ? 30_000 : 10_000);
       } finally {
         cluster.startDns();
       }

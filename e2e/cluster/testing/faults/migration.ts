@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { monitorName } from '../../../../common/ids.ts';
 import type { WorldMonitor } from '../../../../sim/world-parts.ts';
+import { detectionMs } from '../workload.ts';
 import { type Fault, noFailures } from './fault.ts';
 import { SingleMonitors } from './single-monitors.ts';
 import type { Stage } from './stage.ts';
@@ -105,8 +106,9 @@ async function recordOfService(stage: Stage): Promise<WorldMonitor> {
 
 /** Runs the comparison program. Throws with its report if the monitors disagree for too long. */
 async function compare(ours: string, theirs: string): Promise<void> {
-  // Caches fail continuously here, and each side may need five seconds to notice.
-  const options = ['--seconds', '10', '--tolerance', '8000'];
+  // Caches fail continuously here, and each side needs time to notice.
+  const toleranceMs = detectionMs + 3000;
+  const options = ['--seconds', `${Math.ceil(toleranceMs / 1000) + 2}`, '--tolerance', `${toleranceMs}`];
   const { stdout } = await promisify(execFile)(process.execPath, [
     compareProgram,
     '--ours',

@@ -28,7 +28,7 @@ export const nodeFaults: readonly Fault[] = [
       stopsMonitors: true,
       localOnly: true,
       ...(node === 'node-2' ? {} : { only: 'full' }),
-      run: (stage, length) => cutOff(stage, node, () => sleep(length === 'full' ? fullMs : 25_000)),
+      run: (stage, length) => cutOff(stage, node, () => stage.keepFault(length === 'full' ? fullMs : 25_000)),
     }),
   ),
   {

@@ -36,7 +36,7 @@ export const podFaults: readonly Fault[] = [
     stopsMonitors: true,
     localOnly: true,
     async run(stage) {
-      for (const pod of stage.readyPods()) await stopFor(pod, 1000);
+      for (const pod of stage.readyPods()) await stopDuring(pod, () => sleep(1000));
       return noFailures;
     },
   },
@@ -49,7 +49,7 @@ export const podFaults: readonly Fault[] = [
       const [pod] = stage.readyPods();
       if (pod === undefined) throw new Error('there is no ready monitor');
       const share = 1 / stage.readyPods().length;
-      await stopFor(pod, length === 'full' ? 30_000 : 15_000);
+      await stopDuring(pod, () => stage.keepFault(length === 'full' ? 30_000 : 15_000));
       return { share, withinMs: noticedMs };
     },
   },
@@ -58,12 +58,12 @@ export const podFaults: readonly Fault[] = [
 /**
  * Pauses the processes of a pod. They still exist, and the kernel continues to accept connections for them.
  */
-async function stopFor({ metadata }: Pod, forMs: number): Promise<void> {
+async function stopDuring({ metadata }: Pod, wait: () => Promise<void>): Promise<void> {
   const pids = podProcesses(metadata.uid ?? '');
   if (pids.length === 0) throw new Error(`no process of ${metadata.name} was found`);
   for (const pid of pids) process.kill(pid, 'SIGSTOP');
   try {
-    await sleep(forMs);
+    await wait();
   } finally {
     for (const pid of pids) process.kill(pid, 'SIGCONT');
   }

@@ -4,7 +4,7 @@ import type { SimulatedCdn } from '../../../../sim/simulated-cdn.ts';
 import { CacheFaults, cycleFaults } from '../../../distributed/testing/cache-faults.ts';
 import { StallMeter } from '../../../distributed/testing/stall-meter.ts';
 import type { HttpGet } from '../../test-cluster.ts';
-import { detectionLimitMs, intervals } from '../cdn-fixture.ts';
+import { detectionMs, faultCycle, intervals } from '../workload.ts';
 
 /** A router's view of a CDN whose caches keep failing and recovering. */
 export interface FailingCaches {
@@ -13,20 +13,20 @@ export interface FailingCaches {
   restore(): Promise<void>;
 }
 
-/** Starts sampling CrStates through `ask`, and breaks or restores a cache every `faultEveryMs`. */
-export function watchFailingCaches(cdn: SimulatedCdn, ask: HttpGet, faultEveryMs?: number): FailingCaches {
+/** Starts sampling CrStates through `ask`, and keeps breaking and restoring caches. */
+export function watchFailingCaches(cdn: SimulatedCdn, ask: HttpGet): FailingCaches {
   const truth = new CacheFaults(cdn);
   const caches = cdn.world.caches.map(({ name }) => name);
   const view = new RouterView({
     ask,
     truth,
     caches,
-    recoveredAfterMs: detectionLimitMs,
+    recoveredAfterMs: detectionMs,
     pollTimeoutMs: intervals.timeout,
   });
   view.start();
   let isOver = false;
-  const breaking = cycleFaults(truth, caches, () => isOver, faultEveryMs);
+  const breaking = cycleFaults(truth, caches, () => isOver, faultCycle);
   return {
     view,
     restore() {
@@ -80,6 +80,8 @@ export class RouterView {
   #timer: NodeJS.Timeout | null = null;
   #beganMs = 0;
   #lastGoodMs = 0;
+  /** The start of the latest cache failure that a monitor has reported. */
+  #latestFoundMs = 0;
   #observations: Observations = emptyObservations();
 
   constructor(options: RouterViewOptions) {
@@ -111,6 +113,11 @@ export class RouterView {
     this.#endGap(performance.now());
     this.#observations.stalledMs = Math.max(this.#observations.stalledMs, this.#stalls.takeLongestMs());
     return this.#observations;
+  }
+
+  /** Returns true if a monitor has reported a cache that broke after this monotonic time. */
+  hasFoundFailureAfter(timeMs: number): boolean {
+    return this.#latestFoundMs > timeMs;
   }
 
   #sample(): void {
@@ -152,6 +159,8 @@ export class RouterView {
     const { truth, recoveredAfterMs } = this.#options;
     const isAvailable = reported?.isAvailable ?? false;
     const brokenMs = truth.brokenForMs(cache, sentMs);
+    if (brokenMs !== null && !isAvailable)
+      this.#latestFoundMs = Math.max(this.#latestFoundMs, sentMs - brokenMs);
     if (brokenMs !== null && isAvailable && brokenMs > observations.slowestMs) {
       observations.slowestMs = brokenMs;
       observations.slowestWhere = `${cache}, at ${this.#seconds(sentMs)} (${reported?.status ?? 'missing'})`;

@@ -7,12 +7,12 @@ import { imageValues } from '../../image-name.ts';
 import type { HttpGet } from '../../test-cluster.ts';
 import { CdnFixture, isReady, type Pod } from '../cdn-fixture.ts';
 import { inventory } from '../inventory.ts';
+import { cdnSize } from '../workload.ts';
+import { type FailingCaches, type RouterView, watchFailingCaches } from './router-view.ts';
 
 /** `short` keeps faults brief; `full` makes them last as long as in production. */
 export type Length = 'short' | 'full';
 
-/** The number of caches. Two cores run everything, so the short run has fewer to avoid delays. */
-export const edges: Readonly<Record<Length, number>> = { short: 150, full: 300 };
 const settleTimeoutMs = 180_000;
 const routerPort = 80;
 /**
@@ -56,6 +56,7 @@ export class Stage {
   /** Routers that pick their own monitors, used round-robin. If empty, requests go to the Service. */
   routers: readonly HttpGet[] = [];
   #requestCount = 0;
+  #view: RouterView | null = null;
   #state: ReleaseState = firstState;
   /** The monotonic time from which kubelets and kube-proxy apply changes again. */
   #reconnectedAtMs = 0;
@@ -64,9 +65,8 @@ export class Stage {
     this.fixture = fixture;
   }
 
-  static async open(length: Length): Promise<Stage> {
-    const size = { edges: edges[length], cachegroups: 30 };
-    return new Stage(await CdnFixture.open(size, valuesOf(firstState)));
+  static async open(): Promise<Stage> {
+    return new Stage(await CdnFixture.open(cdnSize, valuesOf(firstState)));
   }
 
   get state(): ReleaseState {
@@ -130,10 +130,23 @@ export class Stage {
     return clusterIP;
   }
 
-  /** Sends a request as one of the routers. */
-  askAsRouter(service: HttpGet): HttpGet {
-    return (path, timeoutMs) =>
-      (this.routers[this.#requestCount++ % this.routers.length] ?? service)(path, timeoutMs);
+  /** Starts breaking caches, and reads CrStates as the routers in turn. */
+  startRouters(service: HttpGet): FailingCaches {
+    const failing = watchFailingCaches(this.fixture.cdn, (path, timeoutMs) =>
+      (this.routers[this.#requestCount++ % this.routers.length] ?? service)(path, timeoutMs),
+    );
+    this.#view = failing.view;
+    return failing;
+  }
+
+  /** Lets a fault last this long, and until routers have learned of a cache that broke during it. */
+  async keepFault(ms: number): Promise<void> {
+    const startMs = performance.now();
+    await sleep(ms);
+    await this.until(
+      'routers to learn of a cache that broke during the fault',
+      async () => this.#view?.hasFoundFailureAfter(startMs) === true,
+    );
   }
 
   apiServerIsBack(): void {

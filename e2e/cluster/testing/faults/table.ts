@@ -1,10 +1,7 @@
-import { detectionLimitMs } from '../cdn-fixture.ts';
+import { cdnSize, detectionLimitMs, intervals, PEER_TIMEOUTS_MS } from '../workload.ts';
 import type { Allowed, Fault } from './fault.ts';
 import type { Observations } from './router-view.ts';
 import type { Length } from './stage.ts';
-
-/** Each of the two peer hops may wait `http_timeout_ms` for a dead monitor. */
-const goneMs = 2 * 2000;
 
 /** The result of one fault. */
 export interface Row {
@@ -19,7 +16,7 @@ export interface Row {
 export function problemsOf(row: Row): readonly string[] {
   const { observations, fault } = row;
   const { share, withinMs } = row.allowed;
-  const detectionMs = detectionLimitMs + (fault.stopsMonitors === true ? goneMs : 0) + observations.stalledMs;
+  const delayMs = (fault.stopsMonitors === true ? PEER_TIMEOUTS_MS : 0) + observations.stalledMs;
   const lateMs = withinMs + observations.stalledMs;
   const late = observations.refusals.filter(({ afterMs }) => afterMs > lateMs);
   const early = observations.refusals.length - late.length;
@@ -45,7 +42,7 @@ export function problemsOf(row: Row): readonly string[] {
           `${observations.falseDowns} times a healthy cache was unavailable: ${observations.falseDownExamples.join(', ')}`,
         ]
       : []),
-    ...(observations.slowestMs > detectionMs
+    ...(observations.slowestMs > detectionLimitMs(delayMs)
       ? [
           `${observations.slowestWhere} had failed for ${seconds(observations.slowestMs)} and was reported available`,
         ]
@@ -83,15 +80,13 @@ const ms = (value: number): string => `${value.toFixed(0)} ms`;
 
 /** The parameters of a test run. */
 export interface Run {
-  /** Number of caches in the CDN. */
-  readonly caches: number;
   readonly length: Length;
   /** The time from `helm install` to the first 200 through the routers' Service. */
   readonly firstAnswerMs: number;
 }
 
 /** Renders `e2e/cluster/FAULTS.md`. */
-export function document(rows: readonly Row[], { caches, length, firstAnswerMs }: Run): string {
+export function document(rows: readonly Row[], { length, firstAnswerMs }: Run): string {
   const samples = rows.reduce((sum, { observations }) => sum + observations.samples, 0);
   return `# Fault test results
 
@@ -99,7 +94,7 @@ export function document(rows: readonly Row[], { caches, length, firstAnswerMs }
 
 [docs/faults.md](../../docs/faults.md) has the summary, and [e2e/README.md](../README.md#faults) the setup and the limits.
 
-This was a ${length} run with ${caches} caches and ${samples.toLocaleString('en')} samples. The first 200 came through the Service
+This was a ${length} run with ${cdnSize.edges} caches, polls every ${intervals.health / 1000} s and ${samples.toLocaleString('en')} samples. The first 200 came through the Service
 ${seconds(firstAnswerMs)} after \`helm install\`.
 
 - **not 200**: other status codes, timeouts and refused connections.

@@ -4,7 +4,7 @@ import { type SimulatedTrafficOps, withoutHalf } from '../../../../sim/traffic-o
 import { type Fault, noFailures } from './fault.ts';
 import { deletePod } from './pod-faults.ts';
 
-/** Thirty polls of Traffic Ops. */
+/** At least five polls of Traffic Ops. */
 const badResponseMs = 15_000;
 
 interface BadResponse {
@@ -53,7 +53,7 @@ export const trafficOpsFaults = badResponses.map(
       const [pod] = stage.readyPods();
       await inject(cdn.trafficOps);
       try {
-        await sleep(badResponseMs);
+        await stage.keepFault(badResponseMs);
         if (pod !== undefined) await deletePod(stage, pod);
       } finally {
         await restoreTrafficOps(cdn);
