@@ -12,7 +12,6 @@ const { signal } = new AbortController();
 
 async function secureServer(t: TestContext) {
   const chain = makeChain(t, 'IP:127.0.0.1');
-  if (chain === null) return null;
   const server = createServer(chain.server, (_, response) => response.end('ok'));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close().closeAllConnections());
@@ -21,9 +20,7 @@ async function secureServer(t: TestContext) {
 
 describe('the certificate of a server', () => {
   it('may be signed by any certificate in a CA file, or be in it', async (t) => {
-    const secure = await secureServer(t);
-    if (secure === null) return;
-    const { chain, url } = secure;
+    const { chain, url } = await secureServer(t);
     for (const ca of [chain.root, chain.intermediate, chain.leaf]) {
       const trafficOps = new HttpExchange({ insecure: false, ca, timeoutMs: 60_000 });
       const kubernetes = new HttpClient({ tls: { ca } });
@@ -36,7 +33,6 @@ describe('the certificate of a server', () => {
   it("may be signed by one of the system's authorities, unless Traffic Ops has a ca.crt", async (t) => {
     const secure = await secureServer(t);
     const other = makeChain(t, 'DNS:other.test');
-    if (secure === null || other === null) return;
     const program = `
       const { HttpExchange } = await import('${import.meta.resolve('../traffic-ops/exchange.ts')}');
       const request = { method: 'GET', url: '${secure.url}', headers: {}, signal: new AbortController().signal };

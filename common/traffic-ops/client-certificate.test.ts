@@ -9,7 +9,6 @@ const parse = ({ cert, key }: { cert: string; key: string }) =>
 
 test('a client certificate', async (t) => {
   const chain = makeChain(t, 'IP:127.0.0.1');
-  if (chain === null) return;
   const pair = chain.client();
   const { cert, key } = pair;
   const good = parse(pair);

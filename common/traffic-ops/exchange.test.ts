@@ -1,31 +1,17 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import https from 'node:https';
 import net from 'node:net';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { describe, it, test } from 'node:test';
+import { issueCertificate } from '../testing/issue-certificate.ts';
 import { beforeConnected, resolveNameTo, slowServer } from '../testing/slow-server.ts';
 import { HttpExchange, withoutCredentials } from './exchange.ts';
 
 const { signal } = new AbortController();
 
-async function selfSigned(): Promise<{ key: Buffer; cert: Buffer }> {
-  const directory = await mkdtemp(path.join(tmpdir(), 'traffic-ops-tls-'));
-  const key = path.join(directory, 'key');
-  const cert = path.join(directory, 'cert');
-  const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-keyout', key];
-  execFileSync('openssl', ['req', '-x509', ...newKey, '-out', cert, '-days', '1', '-subj', '/CN=to'], {
-    stdio: 'ignore',
-  });
-  const pair = { key: await readFile(key), cert: await readFile(cert) };
-  await rm(directory, { recursive: true });
-  return pair;
-}
-
 test('a self-signed certificate is refused, unless the check is off', async (t) => {
-  const server = https.createServer(await selfSigned(), (_request, response) => response.end('hello'));
+  const server = https.createServer(issueCertificate({ subject: '/CN=to' }), (_request, response) =>
+    response.end('hello'),
+  );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : 0;

@@ -10,7 +10,6 @@ import { describeOnGround } from './on-ground.ts';
 describeOnGround('a group with a client certificate for Traffic Ops', (at) => {
   test('mounts it in its pods, which a renewal does not replace', async (t) => {
     const chain = makeChain(t, 'IP:127.0.0.1');
-    if (chain === null) return;
     const { plane, ground } = at();
     const tls = { ...chain.server, clientCa: chain.root };
     const trafficOps = await SimulatedTrafficOps.start(ground.world, { tls });

@@ -9,7 +9,6 @@ import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
 test('a monitor logs in with a client certificate, never shows its key, and logs JSON lines until SIGHUP', async (t) => {
   const chain = makeChain(t, 'IP:127.0.0.1');
-  if (chain === null) return;
   const cdn = await SimulatedCdn.start({
     world: { edges: 2, cachegroups: 1, intervals: { health: 300 } },
     trafficOps: { tls: { ...chain.server, clientCa: chain.root } },

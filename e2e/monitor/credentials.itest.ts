@@ -31,7 +31,6 @@ async function overTls(
 
 test('a running monitor uses a new CA and password when their files are replaced', async (t) => {
   const [right, wrong] = [makeCertificates(t, 'localhost'), makeCertificates(t, 'localhost')];
-  if (right === null || wrong === null) return;
   const cdn = await SimulatedCdn.start({ world: { edges: 2, cachegroups: 1, intervals: { health: 300 } } });
   t.after(() => cdn.close());
   const port = await overTls(t, right, Number(new URL(cdn.trafficOps.url).port));
@@ -81,7 +80,6 @@ test('caches over HTTPS are up as soon as cache_polling_ca_file has their CA', a
   const [cache] = cdn.world.caches;
   assert.ok(cache);
   const [right, wrong] = [makeCertificates(t, cache.fqdn), makeCertificates(t, cache.fqdn)];
-  if (right === null || wrong === null) return;
   const port = await overTls(t, right, cache.port, cache.address);
   const pollingUrl = `https://127.0.0.1:${port}/_astats?application=&inf.name=\${interface_name}`;
   const monitoring = buildMonitoring(cdn.world, { pollingUrl }, { health: 300, trafficOps: 500 });

@@ -89,8 +89,7 @@ describe('the .deb on a server without a monitor', { skip: whyNoMachine() ?? fal
   });
 
   test('reloads with an expired certificate, and warns', async (t) => {
-    const pair = makeChain(t, 'IP:127.0.0.1')?.client({ days: -1 });
-    if (pair === undefined) return;
+    const pair = makeChain(t, 'IP:127.0.0.1').client({ days: -1 });
     const ops = {
       ...JSON.parse(opsCfg),
       url: 'https://127.0.0.1:9',

@@ -145,11 +145,11 @@ describe('the check of certificates', { skip: !hasOpenssl() && 'openssl is missi
 
   test('finds an expired client certificate and a broken CA of Traffic Ops', async (t) => {
     const folder = await MonitorFolder.create(t, null);
-    const pair = makeChain(t, 'IP:127.0.0.1')?.client({ days: -1 });
+    const pair = makeChain(t, 'IP:127.0.0.1').client({ days: -1 });
     const credentialsDir = join(folder.path, 'credentials');
     const clientCertFile = join(credentialsDir, 'client.pem');
     mkdirSync(credentialsDir);
-    writeFileSync(clientCertFile, `${pair?.cert}${pair?.key}`);
+    writeFileSync(clientCertFile, `${pair.cert}${pair.key}`);
     writeFileSync(join(credentialsDir, 'ca.crt'), 'nonsense');
     folder.write({ ops: { url: 'https://127.0.0.1:9', clientCertFile, credentialsDir } });
     assertFindings(await checkFiles(folder), 2, [

@@ -68,7 +68,6 @@ describe('the check of Traffic Ops', () => {
 
   test('logs in with a client certificate', async (t) => {
     const chain = makeChain(t, 'IP:127.0.0.1');
-    if (chain === null) return;
     const tls = { ...chain.server, clientCa: chain.root };
     const { cdn, folder } = await smallCdn(t, { trafficOps: { tls } });
     const clientCertFile = join(folder.path, 'client.pem');
@@ -94,7 +93,6 @@ describe('the check in distributed mode', () => {
 
   test("in a pod, reads the ConfigMap and the seed, polls the group's caches, and writes nothing", async (t) => {
     const chain = makeChain(t, 'IP:127.0.0.1');
-    if (chain === null) return;
     const { cdn, folder } = await smallCdn(t);
     const [own, ...others] = cdn.world.cachegroups.map(({ cachegroup }) => cachegroup);
     const groups = [

@@ -44,7 +44,6 @@ function authoritiesOf(t: TestContext) {
 describe('the authorities of caches', { concurrency: true }, () => {
   it('are read again when their file is replaced; the last good ones stay if it is broken', async (t) => {
     const [right, other] = [makeCertificates(t, FQDN), makeCertificates(t, FQDN)];
-    if (right === null || other === null) return;
     const url = await cacheWith(t, right);
     const folder = folderOf(t);
     const file = join(folder, 'ca.pem');
@@ -73,7 +72,6 @@ describe('the authorities of caches', { concurrency: true }, () => {
 
   it('are needed by polls only if the process does not trust them', async (t) => {
     const made = makeCertificates(t, FQDN);
-    if (made === null) return;
     const url = await cacheWith(t, made);
     assert.equal(failed(await fetchOver(connectTo(t, url))).class, 'tls');
     const secureContext = contextWith(made.ca.toString());

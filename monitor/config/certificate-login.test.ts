@@ -24,7 +24,6 @@ const world = buildWorld({ edges: 2, cachegroups: 1, cachePort: 80 });
 
 test('the login with a client certificate', async (t) => {
   const chain = makeChain(t, 'IP:127.0.0.1');
-  if (chain === null) return;
   const folder = mkdtempSync(join(tmpdir(), 'certificate-login-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const write = (name: string, content: string | Buffer): string => {

@@ -15,7 +15,6 @@ const limits = { timeoutMs: 120_000, maxBytes: 1000 };
 
 it('a monitor that serves HTTPS redirects to it, and answers there', async (t) => {
   const made = makeCertificates(t, 'localhost');
-  if (made === null) return;
   const trusted = getCACertificates('default');
   setDefaultCACertificates([...trusted, made.ca.toString()]);
   t.after(() => setDefaultCACertificates(trusted));

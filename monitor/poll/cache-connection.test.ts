@@ -224,7 +224,6 @@ describe('the connection of polls', () => {
 describe('polls over HTTPS', () => {
   it('check the certificate for the fqdn (D24)', async (t) => {
     const certificates = makeCertificates(t, 'edge-1.cdn.test');
-    if (certificates === null) return;
     const names: unknown[] = [];
     const server = createTlsServer({ cert: certificates.cert, key: certificates.key }, (socket) => {
       socket.on('error', () => {});

@@ -58,7 +58,6 @@ describe('the certificate of a cache', () => {
   ] as const) {
     it(`for ${names} is ${isAccepted ? 'accepted' : 'refused'} at ${host}, under an intermediate CA`, async (t) => {
       const chain = makeChain(t, names);
-      if (chain === null) return;
       const server = createServer(chain.server, (_, response) => response.end('ok'));
       await new Promise<void>((resolve) => server.listen(0, host === '[::1]' ? '::1' : '127.0.0.1', resolve));
       t.after(() => server.close().closeAllConnections());

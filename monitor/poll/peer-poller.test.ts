@@ -192,7 +192,6 @@ describe('polling peers', { concurrency: true }, () => {
 describe('a peer that serves HTTPS', () => {
   it('is polled over HTTPS, with certificate verification, until that fails', async (t) => {
     const made = makeCertificates(t, 'localhost');
-    if (made === null) return;
     const { key, cert, ca } = made;
     const before = getCACertificates('default');
     setDefaultCACertificates([ca.toString()]);

@@ -126,7 +126,6 @@ describe('a poll with a service URL', () => {
 
   it('uses health.service.host for Host and SNI, and checks the certificate again', async (t) => {
     const chain = makeChain(t, 'DNS:video.cdn.test');
-    if (chain === null) return;
     const seen: unknown[] = [];
     const server = createServer(chain.server, ({ headers, socket }, response) => {
       seen.push([headers.host, (socket as TLSSocket).servername, headers['accept-encoding']]);

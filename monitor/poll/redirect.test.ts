@@ -101,7 +101,6 @@ describe('a cache that redirects', () => {
 
   it('to HTTPS is followed, with its certificate checked for the fqdn', async (t) => {
     const certificates = makeCertificates(t, FQDN);
-    if (certificates === null) return;
     const { cert, key, ca } = certificates;
     const secure = createHttpsServer({ cert, key }, (_request, response) => response.end('ok'));
     secure.on('tlsClientError', () => {});

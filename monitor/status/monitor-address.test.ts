@@ -65,7 +65,6 @@ describe('the local monitor', () => {
 
 it('HTTPS needs a trusted certificate, which for the local monitor is its own', async (t) => {
   const [named, addressed] = [makeCertificates(t, 'tm.test'), makeCertificates(t, 'tm.test,IP:127.0.0.1')];
-  if (named === null || addressed === null) return;
   const server = createServer({ cert: named.cert, key: named.key }, fakeMonitor([]));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => void server.close().closeAllConnections());

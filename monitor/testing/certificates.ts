@@ -11,10 +11,9 @@ export interface Certificates {
   readonly key: Buffer;
 }
 
-/** Creates a CA and a certificate for this name. Skips the test and returns null if openssl is missing. */
-export function makeCertificates(t: TestContext, name: string): Certificates | null {
+/** Creates a CA and a certificate for this name. */
+export function makeCertificates(t: TestContext, name: string): Certificates {
   const chain = makeChain(t, `DNS:${name}`);
-  if (chain === null) return null;
   const { cert, key } = chain.server;
   const certFile = join(dirname(chain.rootFile), 'cert.pem');
   const keyFile = join(dirname(chain.rootFile), 'key.pem');

@@ -16,7 +16,6 @@ const environment = { NAMESPACE, POD_NAME: 'operator-0', MONITOR_IMAGE: 'tm:1' }
 
 test('the operator logs in with the certificate in a Secret, survives a broken one and uses a renewed one', async (t) => {
   const chain = makeChain(t, 'IP:127.0.0.1');
-  if (chain === null) return;
   const world = buildWorld({ edges: 2, cachegroups: 1, cachePort: 80, intervals: { trafficOps: 400 } });
   const trafficOps = await SimulatedTrafficOps.start(world, {
     tls: { ...chain.server, clientCa: chain.root },

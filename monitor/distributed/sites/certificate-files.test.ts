@@ -145,7 +145,6 @@ describe("the status of a site's certificate", { skip }, () => {
 
   it('follows the chain to a trusted CA', (t) => {
     const chain = makeChain(t, 'IP:127.0.0.1');
-    if (chain === null) return;
     const problemWith = (ca: string) =>
       new SiteCertificate({ ...chain.server, ca }).status(Date.now()).problem;
     const other = new SiteAuthority().cert;

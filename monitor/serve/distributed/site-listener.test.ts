@@ -71,7 +71,6 @@ describe('the site port', { skip }, () => {
 
   it('works with a root or an intermediate certificate as the CA, also after a renewal', async (t) => {
     const chain = makeChain(t, 'IP:127.0.0.1');
-    if (chain === null) return;
     for (const ca of [chain.root, chain.intermediate]) {
       const { pem }: SiteCertificate = new SiteCertificate({ ...chain.server, ca });
       const { listener, request } = await portWith(t, pem);

@@ -113,7 +113,6 @@ describe('listening', { concurrency: true }, () => {
 
   it('ends connections that never begin the TLS handshake, too', async (t) => {
     const made = makeCertificates(t, 'monitor.cdn.test');
-    if (made === null) return;
     const listeners = listenersOf(t);
     const { certFile, keyFile } = made;
     await listeners.apply(settings({ httpListener: ANY, httpsListener: ANY, certFile, keyFile }));
@@ -135,7 +134,6 @@ describe('listening', { concurrency: true }, () => {
 describe('HTTPS', () => {
   it('can be turned on and off, and HTTP redirects only while it is on', async (t) => {
     const certificates = makeCertificates(t, 'monitor.cdn.test');
-    if (certificates === null) return;
     const { ca, certFile, keyFile } = certificates;
     const listeners = listenersOf(t);
     await listeners.apply(settings({ httpListener: ANY }));
@@ -159,7 +157,6 @@ describe('HTTPS', () => {
 
   it('uses a renewed certificate without a new socket', async (t) => {
     const [first, second] = [makeCertificates(t, 'a.test'), makeCertificates(t, 'a.test')];
-    if (first === null || second === null) return;
     const listeners = listenersOf(t);
     const using = ({ certFile, keyFile }: typeof first) =>
       settings({ httpListener: ANY, httpsListener: ANY, certFile, keyFile });
@@ -184,7 +181,6 @@ describe('HTTPS', () => {
 
   it('uses a certificate that is renewed in its files, but not while only one of them is new', async (t) => {
     const [first, second] = [makeCertificates(t, 'a.test'), makeCertificates(t, 'a.test')];
-    if (first === null || second === null) return;
     const { certFile, keyFile } = first;
     const listeners = listenersOf(t);
     await listeners.apply(settings({ httpListener: ANY, httpsListener: ANY, certFile, keyFile }));
@@ -208,7 +204,6 @@ describe('HTTPS', () => {
   it('keeps a valid certificate if its renewal has expired', async (t) => {
     const chain = makeChain(t, 'DNS:a.test');
     const files = makeCertificates(t, 'a.test');
-    if (chain === null || files === null) return;
     const { certFile, keyFile } = files;
     const listeners = listenersOf(t);
     await listeners.apply(settings({ httpListener: ANY, httpsListener: ANY, certFile, keyFile }));
@@ -235,7 +230,6 @@ describe('HTTPS', () => {
 
   it('keeps its certificate if HTTP cannot be opened', async (t) => {
     const [old, other] = [makeCertificates(t, 'a.test'), makeCertificates(t, 'b.test')];
-    if (old === null || other === null) return;
     const listeners = listenersOf(t);
     const taken = await tcpServer(t, () => {});
     const httpsListener = `127.0.0.1:${await freePort()}`;
@@ -253,7 +247,6 @@ describe('HTTPS', () => {
 
   it('is closed again if HTTP cannot be opened', async (t) => {
     const certificates = makeCertificates(t, 'a.test');
-    if (certificates === null) return;
     const { certFile, keyFile } = certificates;
     const listeners = listenersOf(t);
     const taken = await tcpServer(t, () => {});
@@ -272,7 +265,6 @@ describe('HTTPS', () => {
 
 it('a client that closes its sending side after the request gets a response that is ready later', async (t) => {
   const certificates = makeCertificates(t, 'localhost');
-  if (certificates === null) return;
   const { certFile, keyFile } = certificates;
   for (const isSecure of [false, true]) {
     const listeners = listenersOf(t, ({ socket }, response) => {
@@ -303,7 +295,6 @@ it('a listener of a stream that disconnects frees its place without another even
 
 it('a client that closes its sending side without a request is disconnected, also before a TLS handshake', async (t) => {
   const certificates = makeCertificates(t, 'localhost');
-  if (certificates === null) return;
   const { certFile, keyFile } = certificates;
   const listeners = listenersOf(t);
   await listeners.apply(
