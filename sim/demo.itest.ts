@@ -6,9 +6,7 @@ import { join } from 'node:path';
 import { suite, type TestContext, test } from 'node:test';
 import { isFullRun } from '../common/testing/full-run.ts';
 import { until } from '../common/testing/waiting.ts';
-
-/** Tests of two checkouts may run at the same time. */
-let nextPort = 18_480 + (process.pid % 50) * 200;
+import { freePort } from './listening.ts';
 
 interface Ended {
   readonly code: number | null;
@@ -18,7 +16,7 @@ interface Ended {
 }
 
 /** Runs the demo with a fake monitor. `onOutput` may act on what it has printed so far. */
-function runDemo(
+async function runDemo(
   t: TestContext,
   {
     form = ['--legacy'],
@@ -30,13 +28,10 @@ function runDemo(
   const folder = mkdtempSync(join(tmpdir(), 'demo-test-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const script = join(import.meta.dirname, 'demo.ts');
-  // Demos that start at the same moment would all find the same free port.
-  const port = nextPort;
-  nextPort += 20;
   const monitor = join(import.meta.dirname, 'testing', 'fake-monitor.ts');
   const child = spawn(
     process.execPath,
-    [script, '--monitor', monitor, '--port', String(port), ...form, ...args],
+    [script, '--monitor', monitor, '--port', String(await freePort()), ...form, ...args],
     {
       env: { ...process.env, TMPDIR: folder, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],

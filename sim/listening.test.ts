@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { closeServer, freePort, listenOn } from './listening.ts';
+import { closeServer, freePort, listenOn, portOf } from './listening.ts';
 import { SimulatedTrafficOps } from './traffic-ops.ts';
 import { buildWorld } from './world.ts';
 
@@ -9,12 +10,28 @@ import { buildWorld } from './world.ts';
 const lowestEphemeralPort = (): number =>
   Number(readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8').split(/\s+/)[0]);
 
-test('a free port differs on each call, and is the next one if the preferred port is in use', async (t) => {
-  const [one, other] = await Promise.all([freePort(), freePort()]);
-  assert.notEqual(one, other);
-  const server = await listenOn('127.0.0.1', one);
+test('a free port differs on each call', async () => {
+  const first = await freePort();
+  const others = await Promise.all([freePort(first), freePort(first), freePort()]);
+  assert.equal(new Set([first, ...others]).size, 4);
+});
+
+test('a preferred port that is in use gives a later one', async (t) => {
+  const server = await listenOn('127.0.0.1', 0);
   t.after(() => closeServer(server));
-  assert.equal(await freePort(one), one + 1);
+  assert.ok((await freePort(portOf(server))) > portOf(server));
+});
+
+test('another process does not get a port that is still unused', {
+  skip: process.platform !== 'linux',
+}, async () => {
+  const port = await freePort();
+  const program = `import { freePort } from '${import.meta.resolve('./listening.ts')}';
+    process.stdout.write(String(await freePort(${port})));`;
+  const other = execFileSync(process.execPath, ['--input-type=module', '--eval', program], {
+    encoding: 'utf8',
+  });
+  assert.ok(Number(other) > port, other);
 });
 
 test('a port that is used later or reopened is outside the ephemeral range', {

@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 
 const SERVERS_PER_PORT = 16;
@@ -47,36 +48,47 @@ export function portOf(server: Server | undefined): number {
 }
 
 /** Returns true if this system has loopback addresses other than 127.0.0.1, as Linux does. */
-export async function hasManyLoopbackAddresses(): Promise<boolean> {
+export const hasManyLoopbackAddresses = (): Promise<boolean> => canListenOn('127.1.0.1', 0);
+
+async function canListenOn(host: string, port: number): Promise<boolean> {
   try {
-    await closeServer(await listenOn('127.1.0.1', 0));
+    await closeServer(await listenOn(host, port));
     return true;
   } catch {
     return false;
   }
 }
 
-/** The last port tried. Each process starts at a different one, below the ephemeral port range. */
-let lastTriedPort = 10_000 + ((process.pid * 53) % 8000);
+/** These lie below the ephemeral ports, which the kernel gives to any connection. */
+const [FIRST_PORT, PORT_COUNT] = [10_000, 19_000];
 
-function nextCandidatePort(): number {
-  lastTriedPort += 20;
-  return lastTriedPort;
-}
+/** The ports to try from a given one. */
+const ATTEMPTS = 200;
 
 /**
- * Returns `preferred` if it is free on 127.0.0.1, otherwise the next free port. Without `preferred`, each
- * call gives a different port outside the ephemeral range, so it stays free until it is used and while its
- * server restarts.
+ * Returns a port that is free on 127.0.0.1: `preferred` or the next free one, or by default one outside the
+ * ephemeral range. No other call returns it until this process ends, so it stays free until it is used and while
+ * its server restarts. On Linux, that includes the calls of other processes.
  */
-export async function freePort(preferred = nextCandidatePort()): Promise<number> {
-  for (let port = preferred; port < preferred + 200; port++) {
-    try {
-      await closeServer(await listenOn('127.0.0.1', port));
-      return port;
-    } catch {
-      // The port is in use; try the next.
-    }
+export async function freePort(preferred = FIRST_PORT + randomInt(PORT_COUNT)): Promise<number> {
+  for (let port = preferred; port < preferred + ATTEMPTS; port++) {
+    if ((await reserve(port)) && (await canListenOn('127.0.0.1', port))) return port;
   }
-  throw new Error(`no free port between ${preferred} and ${preferred + 199}`);
+  throw new Error(`no free port between ${preferred} and ${preferred + ATTEMPTS - 1}`);
+}
+
+const reserved = new Set<number>();
+
+/** Returns false if the port is reserved already. The lock is an abstract socket, which ends with the process. */
+async function reserve(port: number): Promise<boolean> {
+  if (reserved.has(port)) return false;
+  reserved.add(port);
+  if (process.platform !== 'linux') return true;
+  return new Promise((resolve) => {
+    createServer((socket) => socket.destroy())
+      // A sandbox may forbid such sockets. The port is then used without a lock.
+      .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code !== 'EADDRINUSE'))
+      .listen(`\0traffic-monitor-port-${port}`, () => resolve(true))
+      .unref();
+  });
 }

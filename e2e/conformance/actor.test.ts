@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
+import { freePort } from '../../sim/listening.ts';
 import { Actor, type ActorSpec } from './actor.ts';
-import { releasePort, reservePort } from './loopback.ts';
 
 let close: (() => Promise<void>) | null = null;
 afterEach(async () => {
@@ -10,12 +10,11 @@ afterEach(async () => {
 });
 
 async function open(spec: ActorSpec): Promise<{ actor: Actor; url: string }> {
-  const port = await reservePort();
+  const port = await freePort();
   const actor = new Actor('edge-1', spec, '.', port);
   await actor.open();
   close = async () => {
     await actor.close();
-    releasePort(port);
   };
   return { actor, url: `http://127.0.0.1:${port}/` };
 }

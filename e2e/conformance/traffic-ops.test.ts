@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { releasePort, reservePort } from './loopback.ts';
+import { freePort } from '../../sim/listening.ts';
 import { serverRecord, TrafficOps } from './traffic-ops.ts';
 
 let trafficOps: TrafficOps;
 let port: number;
 
 before(async () => {
-  port = await reservePort();
+  port = await freePort();
   trafficOps = new TrafficOps({ cdn: 'kit', user: 'u', password: 'p' }, port);
   trafficOps.servers = [serverRecord({ hostName: 'tm-self' }, 0, 'kit')];
   trafficOps.monitoring = { a: 1 };
@@ -16,7 +16,6 @@ before(async () => {
 
 after(async () => {
   await trafficOps.close();
-  releasePort(port);
 });
 
 const ask = (path: string, init: RequestInit = {}): Promise<Response> =>

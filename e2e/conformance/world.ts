@@ -4,10 +4,10 @@ import http, { type IncomingHttpHeaders } from 'node:http';
 import https from 'node:https';
 import os from 'node:os';
 import path from 'node:path';
+import { freePort } from '../../sim/listening.ts';
 import { Actor, type ActorSpec } from './actor.ts';
 import type { RunContext } from './canonical.ts';
 import { isObject, type Json, type JsonObject, mapValues } from './json.ts';
-import { releasePort, reservePort } from './loopback.ts';
 import { type MonitorFiles, writeMonitorFiles } from './monitor-files.ts';
 import { killMonitors, MonitorProcess } from './monitor-process.ts';
 import { type MonitorRequest, readScenario, type Scenario } from './scenario.ts';
@@ -31,7 +31,6 @@ export type Reply =
     };
 
 const requestTimeoutMs = 20_000;
-const loopback = ['127.0.0.1'] as const;
 
 /** Scratch directories in use, for `abandonWorlds`. */
 const scratch = new Set<string>();
@@ -78,12 +77,10 @@ export class World {
   static async create(scenarioDirectory: string, options: WorldOptions): Promise<World> {
     const scenario = readScenario(scenarioDirectory);
     const ports = new Map<string, number>();
-    for (const [name, spec] of Object.entries({ ...scenario.caches, ...scenario.peers })) {
-      ports.set(name, await reservePort(spec.listen));
-    }
+    const actors = Object.keys({ ...scenario.caches, ...scenario.peers });
     // Nothing listens on `nobody`, for scenarios that need such a port.
     const own = ['tm', 'to', 'nobody', ...(scenario.https ? ['tm-https'] : [])];
-    for (const name of own) ports.set(name, await reservePort(loopback));
+    for (const name of [...actors, ...own]) ports.set(name, await freePort());
     return new World(scenarioDirectory, scenario, ports, options);
   }
 
@@ -124,7 +121,6 @@ export class World {
     await this.stopMonitor();
     await Promise.all([...this.actors.values()].map((actor) => actor.close()));
     await this.trafficOps.close();
-    for (const port of this.#ports.values()) releasePort(port);
     if (this.#options.keep) {
       console.log(`    kept ${this.directory}`);
       return;

@@ -60,7 +60,7 @@ export class Prometheus {
   /** Scrapes every `everySeconds` unless a job has its own interval, and evaluates the rules as often. */
   static async start(scrapes: readonly ScrapeConfig[], everySeconds: number): Promise<Prometheus> {
     const folder = fs.mkdtempSync(path.join(tmpdir(), 'prometheus-'));
-    const port = await freePort(20_000);
+    const port = await freePort();
     const config = {
       global: { scrape_interval: `${everySeconds}s`, evaluation_interval: `${everySeconds}s` },
       rule_files: filesIn(RULES_DIRECTORY, '.yaml'),

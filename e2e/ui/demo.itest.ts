@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
 import { ask } from '../../monitor/testing/asking.ts';
-import { freePort } from '../../sim/listening.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
 import { RunningDemo } from './running-demo.ts';
 import { axeFindings } from './testing/page-checks.ts';
@@ -14,7 +13,7 @@ const groups = ['amer', 'apac', 'emea'];
 test('the demo shows three groups, one of which dies and comes back', {
   skip: missingBrowser ?? false,
 }, async (t) => {
-  const demo = await RunningDemo.start(['--port', String(await freePort(23_400))]);
+  const demo = await RunningDemo.start(['--port', '23400']);
   t.after(async () => {
     demo.kill();
     await demo.ended;

@@ -378,22 +378,18 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
     await monitor.ended;
     await page.locator('#notice-silent').waitFor();
     await page.keyboard.press('2');
-    assert.equal(
-      await page.locator('#notice-silent a').getAttribute('href'),
-      'http://tm-02.example.net:81/#services',
-    );
+    await page.locator('#notice-silent a[href="http://tm-02.example.net:81/#services"]').waitFor();
     await page.keyboard.press('1');
-    assert.equal(await page.locator('#live').getAttribute('data-live'), 'false');
-    assert.equal(await rows(page).count(), ALL);
+    await page.locator('#live[data-live="false"]').waitFor();
+    await until('the last rows are shown', async () => (await rows(page).count()) === ALL);
     await cdn.trafficOps.setMode('refuse');
     const next = folder.start(t);
     await folder.untilOpen(next);
     await page.locator('#notice-silent').waitFor({ state: 'hidden' });
     await page.locator('#live[data-live="true"]').waitFor();
     // It started without Traffic Ops, so it uses its backup files.
-    await page.locator('#notice-disk').waitFor();
-    assert.match((await page.locator('#notice-disk').textContent()) ?? '', /backup files: .*ECONNREFUSED/);
-    assert.match((await page.locator('#tile-snapshot').textContent()) ?? '', /backup files/);
+    await page.locator('#notice-disk', { hasText: /backup files: .*ECONNREFUSED/ }).waitFor();
+    await page.locator('#tile-snapshot', { hasText: 'backup files' }).waitFor();
     await page.close();
   });
 });

@@ -5,7 +5,6 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser, Page } from 'playwright-core';
-import { freePort } from '../../sim/listening.ts';
 import { launchBrowser, missingBrowser, openPage, type Screen } from './browser.ts';
 import { RunningDemo } from './running-demo.ts';
 import { shrink } from './shrink.ts';
@@ -47,7 +46,7 @@ async function save(page: Page, name: string): Promise<void> {
 async function main(): Promise<void> {
   if (missingBrowser !== null) throw new Error(missingBrowser);
   mkdirSync(FOLDER, { recursive: true });
-  const demo = await RunningDemo.start(['--port', String(await freePort(8080))]);
+  const demo = await RunningDemo.start([]);
   const browser = await launchBrowser();
   try {
     const [url = ''] = demo.pages.get('amer') ?? [];

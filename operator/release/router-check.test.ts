@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { freePort } from '../../sim/listening.ts';
 import { checkRouterService } from './router-check.ts';
 import { impatient } from './testing/impatient-clock.ts';
 
@@ -45,12 +46,7 @@ for (const [what, answer, reason] of failing) {
 }
 
 test('reports that there is no answer', async () => {
-  const url = await new Promise<string>((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as AddressInfo;
-      server.close(() => resolve(`http://127.0.0.1:${port}/publish/CrStates`));
-    });
-  });
+  const url = `http://127.0.0.1:${await freePort()}/publish/CrStates`;
   const check = checkRouterService({ url, deadlineMs: 1000, clock: impatient() });
   await assert.rejects(check, /no answer: .*ECONNREFUSED/);
 });

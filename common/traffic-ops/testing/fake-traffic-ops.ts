@@ -1,5 +1,5 @@
 import http from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { freePort } from '../../../sim/listening.ts';
 import { CDN, crConfigText, MONITOR, monitoringDocument } from './fixtures.ts';
 
 /** A way to fail a request: an error status, no response, half a response, or a reset. */
@@ -52,10 +52,11 @@ export class FakeTrafficOps {
   }
 
   async open(): Promise<void> {
+    // The port must stay free while a test has closed the server.
+    this.#port ||= await freePort();
     const server = http.createServer((request, response) => this.#receive(request, response));
     this.#server = server;
     await new Promise<void>((resolve) => server.listen(this.#port, '127.0.0.1', resolve));
-    this.#port = portOf(server);
   }
 
   async close(): Promise<void> {
@@ -135,9 +136,4 @@ function alert(status: number, text: string) {
 
 function etagOf(body: string | undefined): string {
   return `"${body?.length}"`;
-}
-
-function portOf(server: http.Server): number {
-  const address: AddressInfo | string | null = server.address();
-  return typeof address === 'object' && address !== null ? address.port : 0;
 }

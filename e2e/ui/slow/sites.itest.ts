@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { until } from '../../../common/testing/waiting.ts';
-import { freePort } from '../../../sim/listening.ts';
 import { hasOpenssl } from '../../../sim/sites/certificates.ts';
 import { desktop, launchBrowser, missingBrowser, openPage, phone } from '../browser.ts';
 import { RunningDemo } from '../running-demo.ts';
@@ -20,7 +19,7 @@ const cardShows = (page: Page, site: string, hasText: RegExp): Promise<void> =>
 test('the demo shows three sites, one of which is cut off and returns', {
   skip: missing ?? false,
 }, async (t) => {
-  const demo = await RunningDemo.start(['--sites', '--port', String(await freePort(23_600))]);
+  const demo = await RunningDemo.start(['--sites', '--port', '23600']);
   t.after(async () => {
     demo.kill();
     await demo.ended;

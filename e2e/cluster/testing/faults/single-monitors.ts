@@ -10,7 +10,6 @@ import type { WorldMonitor } from '../../../../sim/world-parts.ts';
 import { matchPodPriority } from '../cpu-scheduling.ts';
 
 const main = path.join(import.meta.dirname, '../../../../monitor/main.ts');
-const firstPort = 23_500;
 const requestTimeoutMs = 2000;
 
 /**
@@ -35,8 +34,7 @@ export class SingleMonitors {
     address: string,
     cachegroup: CachegroupName,
   ): Promise<SingleMonitors> {
-    const first = await freePort(firstPort);
-    const ports = [first, await freePort(first + 1)];
+    const ports = [await freePort(), await freePort()];
     const records = ports.map((port, index) => ({
       name: monitorName(`old-${index + 1}`),
       fqdn: address,
