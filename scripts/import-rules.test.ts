@@ -1,10 +1,27 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { findBreaches } from './import-rules.ts';
+import { findBreaches, findMissingPaths } from './import-rules.ts';
 import { listProjectFiles, readProjectFile } from './project-files.ts';
 
+const files = listProjectFiles().filter((file) => file.endsWith('.ts'));
+
+test('the import rules name only files and folders that exist', () => {
+  assert.deepEqual(findMissingPaths(files), []);
+});
+
+for (const moved of [
+  'monitor/plan.ts',
+  'monitor/config',
+  'monitor/status',
+  'common/http',
+  'operator/planning',
+]) {
+  test(`the import rules notice that ${moved} has moved`, () => {
+    assert.deepEqual(findMissingPaths(files.filter((file) => !file.startsWith(moved))), [moved]);
+  });
+}
+
 test('the project keeps its import rules', () => {
-  const files = listProjectFiles().filter((file) => file.endsWith('.ts'));
   const modules = new Map(files.map((file) => [file, readProjectFile(file)]));
   assert.deepEqual(findBreaches(modules), []);
 });

@@ -35,6 +35,7 @@ const mayNotImport: Readonly<Record<string, readonly string[]>> = {
   'monitor/values': ['distributed', 'serve', 'ui', ...commands],
   'monitor/group-statistics': ['distributed', 'serve', 'ui', ...commands],
   'monitor/distributed': ['serve', 'ui', ...commands],
+  'monitor/compat': ['serve', 'ui', ...commands],
   'monitor/serve': commands,
 };
 
@@ -65,11 +66,31 @@ const pureFolders: readonly string[] = [
 const pureFiles: readonly string[] = [
   'monitor/plan.ts',
   'monitor/distributed/assignment/offers.ts',
-  'monitor/distributed/second-opinions/opinion-format.ts',
+  'monitor/compat/opinion-format.ts',
   'monitor/links/certificate.ts',
   'monitor/links/site-names.ts',
   'monitor/group-statistics/statistics-format.ts',
 ];
+
+/** The web UI, and the only folder that its browser can load. */
+const [uiFolder, pageFolder] = ['monitor/ui', 'monitor/ui/page'];
+
+/** Returns the files and folders that a rule names but that do not exist. Such a rule would check nothing. */
+export function findMissingPaths(files: readonly string[]): string[] {
+  const folders = new Set([
+    ...Object.entries(mayNotImport).flatMap(([stage, later]) => [
+      stage,
+      ...later.map((name) => `monitor/${name}`),
+    ]),
+    ...Object.values(packagesOnlyIn).flat(),
+    ...pureFolders,
+    pageFolder,
+  ]);
+  return [
+    ...[...folders].filter((folder) => !files.some((file) => file.startsWith(`${folder}/`))),
+    ...pureFiles.filter((file) => !files.includes(file)),
+  ];
+}
 
 /** Node's own modules that do neither I/O nor read a clock. */
 const pureBuiltins: ReadonlySet<string> = new Set([
@@ -130,10 +151,8 @@ export function findBreaches(modules: Modules): string[] {
         breaches.push(`${file} imports ${target}: only ${folders.join(' and ')} may load it`);
       if (mayNotImport[stage]?.some((later) => target.startsWith(`monitor/${later}/`)))
         breaches.push(`${file} imports ${target}, which belongs to a later stage`);
-      if (isIn('monitor/ui') && !typeOnly && !target.startsWith('monitor/ui/page/'))
-        breaches.push(
-          `${file} imports ${target}: the browser can load only monitor/ui/page; use import type`,
-        );
+      if (isIn(uiFolder) && !typeOnly && !target.startsWith(`${pageFolder}/`))
+        breaches.push(`${file} imports ${target}: the browser can load only ${pageFolder}; use import type`);
     }
     if (pureFiles.includes(file) || pureFolders.some(isIn)) breaches.push(...findImpurities(file, parsed));
   }
