@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { type FileOptions, type Job, program, testFiles, withVariables } from './jobs.ts';
 import { projectRoot, readProjectFile } from './project-files.ts';
+import { releases } from './promises/releases.ts';
 import { slowFiles, slowTitles } from './slow-tests.ts';
 
 /** A part of the tests that can be run by its name. */
@@ -15,8 +16,6 @@ export interface Phase {
 
 const bin = (name: string): string => path.join(projectRoot, 'node_modules', '.bin', name);
 
-/** The Git revisions of the releases that the upgrade test starts from. */
-const earlierReleases = ['b073774', '686c391', 'b1db5f38'];
 const upgradeTest = 'e2e/cluster/earlier-release.itest.ts';
 
 const randomCdns = 'monitor/distributed/verdicts/random-faults.test.ts';
@@ -102,7 +101,7 @@ export const phases: readonly Phase[] = [
     name: 'upgrade',
     about: 'upgrades from the earlier releases, on three local nodes (needs root and the Git history)',
     isOnRequest: true,
-    jobs: longRuns(upgradeTest, ...earlierReleases.map((revision) => ({ EARLIER_RELEASE: revision }))),
+    jobs: longRuns(upgradeTest, ...releases.map((revision) => ({ EARLIER_RELEASE: revision }))),
   },
   {
     name: 'side-by-side',
@@ -110,7 +109,7 @@ export const phases: readonly Phase[] = [
     isOnRequest: true,
     jobs: longRuns(
       'e2e/releases/side-by-side.itest.ts',
-      ...earlierReleases.map((revision) => ({ EARLIER_RELEASE: revision })),
+      ...releases.map((revision) => ({ EARLIER_RELEASE: revision })),
     ),
   },
   {

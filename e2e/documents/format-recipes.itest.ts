@@ -16,6 +16,8 @@ import { runCommands } from './shell.ts';
 const RECIPES = [
   'e2e/documents/recipes/b073774.txt',
   'e2e/documents/recipes/686c391.txt',
+  // Release b1db5f38 has the same recipe.
+  'e2e/documents/recipes/352a3896.txt',
   'monitor/parse/README.md',
 ];
 
@@ -97,7 +99,10 @@ function moveToTinycache({ trafficOps }: SimulatedCdn, url: string): void {
   trafficOps.replace({ ...trafficOps.content, monitoring: { ...monitoring, profiles, trafficServers } });
 }
 
-for (const document of RECIPES) {
+// Equal recipes run once.
+const distinct = new Map(RECIPES.map((document) => [JSON.stringify(readRecipe(document)), document]));
+
+for (const document of distinct.values()) {
   describe(`a payload format written after ${document}`, () => {
     const recipe = readRecipe(document);
 

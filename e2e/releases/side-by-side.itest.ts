@@ -1,21 +1,27 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
+import { releases } from '../../scripts/promises/releases.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { checkOutRelease } from '../cluster/testing/earlier-release.ts';
 import { Fleet } from '../distributed/testing/fleet.ts';
 import { KnownVerdicts } from '../distributed/testing/known-verdicts.ts';
 import { SiteNetwork } from '../distributed/testing/site-network.ts';
 
-const commit = process.env['EARLIER_RELEASE'] ?? 'b1db5f38';
+const chosen = process.env['EARLIER_RELEASE'];
 
 /** Group emea is half upgraded, amer fully, and apac not at all. */
 const OLD = ['emea-0', 'apac-0', 'apac-1'];
 const GROUPS = ['emea', 'amer', 'apac'];
 
-it(`monitors of ${commit} and current ones give the same verdicts`, { timeout: 900_000 }, async (t) => {
+for (const commit of chosen === undefined ? releases.slice(-2) : [chosen])
+  it(`monitors of ${commit} and current ones give the same verdicts`, { timeout: 900_000 }, (t) =>
+    runBeside(t, commit),
+  );
+
+async function runBeside(t: TestContext, commit: string): Promise<void> {
   const earlier = await checkOutRelease(commit);
   t.after(() => earlier.remove());
   const cdn = await SimulatedCdn.start({
@@ -86,4 +92,4 @@ it(`monitors of ${commit} and current ones give the same verdicts`, { timeout: 9
     await failEach();
   });
   t.diagnostic(`${await verdicts.stop()} answers read`);
-});
+}

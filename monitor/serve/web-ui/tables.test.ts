@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
+import { namesAddedBy } from '../../../scripts/promises/released-lists.ts';
+import { releases } from '../../../scripts/promises/releases.ts';
 import { parseStatusText } from '../../compat/status-texts.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { RecentPolls } from '../../history/recent-polls.ts';
@@ -69,9 +71,11 @@ describe('the table of caches', () => {
   };
 
   it('keeps the released columns in their positions; new ones may only follow them', () => {
-    const released = `name cachegroup type status state own sinceMs isLonger ipv4 ipv6 loadAverage kbps
-      capacityKbps connections healthMs lastPollMs reason upFrom`.split(/\s+/);
-    assert.deepEqual(table.fields.slice(0, released.length), released);
+    const served = table.fields.map(
+      (name: string, index: number) => `position in /api/caches: ${name} at ${index}`,
+    );
+    const released = releases.flatMap(namesAddedBy).filter((line) => line.startsWith('position '));
+    assert.deepEqual(served.slice(0, released.length), released);
   });
 
   it('has each cache of the config by name, OFFLINE ones too', () => {
