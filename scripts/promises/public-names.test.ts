@@ -12,7 +12,11 @@ const readCurrent: ReadFile = (file) =>
 
 for (const release of releases) {
   test(`every public name of ${release} still exists`, () => {
-    assert.deepEqual([...new Set(namesAddedBy(release)).difference(publicNames(readCurrent))], []);
+    const current = publicNames(readCurrent);
+    assert.deepEqual(
+      namesAddedBy(release).filter((name) => !current.has(name)),
+      [],
+    );
   });
 }
 
@@ -32,6 +36,6 @@ for (const [from, to, lost] of [
 ] as const) {
   test(`the loss of a name is noticed: ${lost}`, () => {
     const changed = publicNames((file) => readCurrent(file)?.replaceAll(from, to) ?? null);
-    assert.ok(new Set(releases.flatMap(namesAddedBy)).difference(changed).has(lost));
+    assert.ok(releases.flatMap(namesAddedBy).includes(lost) && !changed.has(lost));
   });
 }

@@ -29,10 +29,10 @@ export function whyNoHistory(): string | null {
 /** Generates the lists from the released commits, keyed by their paths. */
 export function releasedLists(): ReadonlyMap<string, string> {
   const lists = new Map<string, string>();
-  let earlier = new Set<string>();
+  const earlier = new Set<string>();
   for (const release of releases) {
-    const added = publicNames((file) => readFromGit(release, file)).difference(earlier);
-    earlier = earlier.union(added);
+    const added = [...publicNames((file) => readFromGit(release, file))].filter((name) => !earlier.has(name));
+    for (const name of added) earlier.add(name);
     const heading = `# The public names that are new in ${release}. Made from that commit by "npm run generate".`;
     lists.set(listOf(release), `${[heading, ...added].join('\n')}\n`);
   }
