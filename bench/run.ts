@@ -1,6 +1,7 @@
-// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites scale-out values operator memory ui] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites scale-out values operator memory ui cluster] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
+import { measureCluster } from './cluster.ts';
 import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
 import { measureOperatorMemory } from './operator-memory.ts';
@@ -204,6 +205,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['operator', () => measureOperator(200, 5000)],
   ['memory', operatorMemory],
   ['ui', () => withNginx((nginx, port) => measureWebUi(10_000, nginx, port))],
+  ['cluster', measureCluster],
 ]);
 
 /** These run only when named: they take minutes each and need an idle host. */
@@ -221,6 +223,7 @@ const onRequest = [
   'operator',
   'memory',
   'ui',
+  'cluster',
 ];
 
 const all = [...measurements.keys()].filter((name) => !onRequest.includes(name));
