@@ -93,6 +93,8 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     for (const cache of caches) unseen.set(cache, { fromMs, untilMs: Number.POSITIVE_INFINITY });
     const took = await timed('others to poll its caches', () => areTakenOver(caches, from));
     for (const cache of caches) unseen.set(cache, { fromMs, untilMs: performance.now() });
+    // Monitors can take over by themselves, before the operator has noticed.
+    await until('the operator to reassign its caches', async () => (await cachesOf(from)).length === 0);
     return took;
   };
   const hasBack = async (group: string, caches: number): Promise<boolean> =>
