@@ -3,13 +3,19 @@ import os from 'node:os';
 import path from 'node:path';
 import type { TestResult } from './result-reporter.ts';
 import { type ProgramOptions, runProgram } from './run-program.ts';
+import { startsPrograms } from './suites.ts';
 
 /** One process of tests. */
 export interface Job {
   readonly name: string;
   /** The test files that it runs. */
   readonly files: readonly string[];
-  run(options: ProgramOptions): Promise<{ readonly results: readonly TestResult[]; readonly output: string }>;
+  /** Such tests can fail on a busy machine, so only they get a second run. */
+  readonly startsPrograms: boolean;
+  /** Returns the command that repeats the tests of this file, or the whole job if it has no such file. */
+  commandFor(file: string): string;
+  /** Reports each result as soon as it is known, and returns the output of the process. */
+  run(options: ProgramOptions, onResult: (result: TestResult) => void): Promise<string>;
 }
 
 export interface FileOptions {
@@ -18,18 +24,32 @@ export interface FileOptions {
   readonly without?: readonly string[];
 }
 
+const READ_RESULTS_EVERY_MS = 500;
+
 /** Runs `node --test` on these files, in one process. The working directory must be the project's. */
 export function testFiles(
   name: string,
   files: readonly string[],
-  { limitMs, without }: FileOptions = {},
+  { limitMs, without = [] }: FileOptions = {},
 ): Job {
   return {
     name,
     files,
-    async run(options) {
+    startsPrograms: files.every(startsPrograms),
+    commandFor: (file) => `npm test -- ${files.find((one) => path.resolve(one) === file) ?? files.join(' ')}`,
+    async run(options, onResult) {
       using scratch = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tm-tests-'));
       const [report, ended] = [path.join(scratch.path, 'results'), path.join(scratch.path, 'ended')];
+      const outcomes: TestResult['outcome'][] = [];
+      const readNewResults = (): void => {
+        if (!fs.existsSync(report)) return;
+        for (const line of fs.readFileSync(report, 'utf8').split('\n').slice(outcomes.length, -1)) {
+          const result: TestResult = JSON.parse(line);
+          outcomes.push(result.outcome);
+          onResult(result);
+        }
+      };
+      using _reading = setInterval(readNewResults, READ_RESULTS_EVERY_MS);
       const args = [
         '--test',
         '--test-isolation=none',
@@ -38,7 +58,7 @@ export function testFiles(
         '--test-reporter-destination=stdout',
         `--test-reporter=${import.meta.resolve('./result-reporter.ts')}`,
         `--test-reporter-destination=${report}`,
-        ...(without ?? []).map((title) => `--test-skip-pattern=${title}`),
+        ...without.map((title) => `--test-skip-pattern=${title}`),
         // Passed as a file, because worker threads would inherit --import.
         'scripts/end-after-tests.ts',
         ...files,
@@ -49,44 +69,58 @@ export function testFiles(
         environment,
         limitMs,
       });
-      const lines = fs.existsSync(report) ? fs.readFileSync(report, 'utf8').split('\n').slice(0, -1) : [];
-      const results = lines.map((line): TestResult => JSON.parse(line));
-      const isExplained = succeeded
-        ? results.length > 0
-        : results.some(({ outcome }) => outcome === 'failed');
+      readNewResults();
+      const isExplained = succeeded ? outcomes.length > 0 : outcomes.includes('failed');
       if (!isExplained || !fs.existsSync(ended))
-        results.push({ name: 'the process crashed, hung or ran no tests', file: '', outcome: 'failed' });
-      return { results, output };
+        onResult({ name: 'the process crashed, hung or ran no tests', file: '', outcome: 'failed' });
+      return output;
     },
   };
 }
 
-/** Returns the job with these environment variables, which also appear in its name. */
+/** Returns the job with these environment variables, which also appear in its name and its command. */
 export function withVariables(variables: Readonly<Record<string, string>>, job: Job): Job {
+  const prefix = Object.entries(variables)
+    .map((pair) => pair.join('='))
+    .join(' ');
   return {
     ...job,
-    name: [...Object.entries(variables).map((pair) => pair.join('=')), job.name].join(' '),
-    run: (options) => job.run({ ...options, environment: { ...options.environment, ...variables } }),
+    name: `${prefix} ${job.name}`,
+    commandFor: (file) => `${prefix} ${job.commandFor(file)}`,
+    run: (options, onResult) =>
+      job.run({ ...options, environment: { ...options.environment, ...variables } }, onResult),
   };
 }
 
-/** Runs a program. It counts as one test, unless it ends with `N passed, N failed, N skipped`. */
-export function program(name: string, file: string, args: readonly string[]): Job {
+/**
+ * Runs a program of `node_modules/.bin`. It counts as one test, unless it ends with `N passed, N failed, N skipped`.
+ */
+export function program(
+  name: string,
+  [command, ...args]: readonly [string, ...string[]],
+  { startsPrograms = false } = {},
+): Job {
   return {
     name,
     files: [],
-    async run(options) {
-      const { succeeded, output } = await runProgram(file, args, options);
+    startsPrograms,
+    commandFor: () => ['npx', command, ...args].join(' '),
+    async run(options, onResult) {
+      const { succeeded, output } = await runProgram(
+        path.resolve('node_modules/.bin', command),
+        args,
+        options,
+      );
       const [, passed = succeeded ? 1 : 0, failed = 0, skipped = 0] =
         /(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$/.exec(output) ?? [];
-      const several = (count: number, outcome: TestResult['outcome']): TestResult[] =>
-        Array.from({ length: count }, () => ({ name, file: '', outcome, reason: `see ${name}` }));
-      const results = [
-        ...several(Number(passed), 'passed'),
-        ...several(Math.max(Number(failed), succeeded ? 0 : 1), 'failed'),
-        ...several(Number(skipped), 'skipped'),
-      ];
-      return { results, output };
+      const report = (count: number, outcome: TestResult['outcome']): void => {
+        for (let left = count; left > 0; left--)
+          onResult({ name: 'see its output', file: '', outcome, reason: `see ${name}` });
+      };
+      report(Number(passed), 'passed');
+      report(Math.max(Number(failed), succeeded ? 0 : 1), 'failed');
+      report(Number(skipped), 'skipped');
+      return output;
     },
   };
 }

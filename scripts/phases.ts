@@ -1,30 +1,22 @@
 import fs from 'node:fs';
 import path from 'node:path';
+import { isFullRun } from '../common/testing/full-run.ts';
 import { type FileOptions, type Job, program, testFiles, withVariables } from './jobs.ts';
 import { projectRoot, readProjectFile } from './project-files.ts';
 import { releases } from './promises/releases.ts';
-import { slowFiles, slowTitles } from './slow-tests.ts';
+import { slowTitles } from './slow-tests.ts';
+import { isInSuite, matchesAny, type Suite, simulations } from './suites.ts';
 
 /** A part of the tests that can be run by its name. */
 export interface Phase {
   readonly name: string;
   readonly about: string;
-  readonly jobs: (withSlow: boolean) => readonly Job[];
+  readonly jobs: (suite: Suite) => readonly Job[];
   /** `npm test` runs it only when it is named, and one job after the other. */
   readonly isOnRequest?: true;
 }
 
-const bin = (name: string): string => path.join(projectRoot, 'node_modules', '.bin', name);
-
 const upgradeTest = 'e2e/cluster/earlier-release.itest.ts';
-
-const randomCdns = 'monitor/distributed/verdicts/random-faults.test.ts';
-
-/** The other tests of the simulation. Each line shares a process, because the monitor's code takes long to warm up. */
-const simulatedScenarios = [
-  'monitor/distributed/verdicts/{evidence,outages,protection,scale-out,scenarios}.test.ts',
-  'monitor/distributed/{ownership/cut-off,ownership/make-before-break,ownership/takeovers,sites/scenarios,testing/simulation,verdicts/mistakes}.test.ts',
-];
 
 /** Simulated time has no timeouts, and the full run takes hours on a slow machine. */
 const SIMULATION_LIMIT_MS = 5 * 3_600_000;
@@ -40,14 +32,15 @@ export const phases: readonly Phase[] = [
   {
     name: 'check',
     about: 'types and style',
-    jobs: () => [
-      program('types', bin('tsc'), ['--noEmit']),
-      program('types of the web UI', bin('tsc'), ['--noEmit', '-p', 'tsconfig.browser.json']),
-      program('style', bin('biome'), ['check', '.']),
-    ],
+    jobs: inSuite(
+      'short',
+      program('types', ['tsc', '--noEmit']),
+      program('types of the web UI', ['tsc', '--noEmit', '-p', 'tsconfig.browser.json']),
+      program('style', ['biome', 'check', '.']),
+    ),
   },
   { name: 'simulation', about: 'real monitors in simulated time', jobs: simulationJobs },
-  { name: 'quick', about: '*.test.ts: functions, and servers within the process', jobs: quickJobs },
+  { name: 'quick', about: 'functions, and servers within the process', jobs: quickJobs },
   {
     name: 'smoke',
     about: 'the chart on a Kubernetes cluster of three nodes',
@@ -70,13 +63,16 @@ export const phases: readonly Phase[] = [
   },
   {
     name: 'programs',
-    about: 'other *.itest.ts: whole programs',
+    about: 'whole programs, from Traffic Ops to CrStates, in legacy mode and with groups',
     jobs: eachFile('**/*.itest.ts', ['e2e/{api,chart,cluster,trafficserver,ui}/**']),
   },
   {
     name: 'conformance',
     about: 'the monitor against the recordings of the Go Traffic Monitor',
-    jobs: () => [program('conformance', process.execPath, ['e2e/conformance/run.ts', '--jobs', '3'])],
+    jobs: inSuite(
+      'rest',
+      program('conformance', ['node', 'e2e/conformance/run.ts', '--jobs', '3'], { startsPrograms: true }),
+    ),
   },
   {
     name: 'trafficserver',
@@ -124,7 +120,10 @@ export const phases: readonly Phase[] = [
     isOnRequest: true,
     jobs: () =>
       [{ SITES: 'no' }, { SITES: 'yes' }].map((variables) =>
-        withVariables(variables, program('continents', process.execPath, ['e2e/continents/main.ts'])),
+        withVariables(
+          variables,
+          program('continents', ['node', 'e2e/continents/main.ts'], { startsPrograms: true }),
+        ),
       ),
   },
   {
@@ -147,45 +146,52 @@ export const allParts: readonly string[] = phases
   .map(({ name }) => name)
   .filter((name) => name !== 'packages');
 
-function findFiles(glob: string, withSlow: boolean, except: readonly string[] = []): string[] {
-  const excluded = [...except, ...(withSlow ? [] : slowFiles)];
+/** The job for a file on the command line, which may be the longest of all. */
+export const namedFile = (file: string): Job => testFiles(file, [file], { limitMs: SIMULATION_LIMIT_MS });
+
+function findFiles(glob: string, suite: Suite, except: readonly string[] = []): string[] {
   return fs
     .globSync(glob, { cwd: projectRoot, exclude: (file) => path.basename(file) === 'node_modules' })
-    .filter((file) => !excluded.some((pattern) => path.matchesGlob(file, pattern)))
+    .filter((file) => !matchesAny(file, except) && isInSuite(file, suite))
     .sort();
+}
+
+/** Puts jobs without test files into a suite. */
+function inSuite(own: Suite, ...jobs: readonly Job[]): Phase['jobs'] {
+  return (suite) => (suite === own || suite === 'whole' ? jobs : []);
 }
 
 /** One process for each file. */
 function eachFile(glob: string, except: readonly string[] = [], options: FileOptions = {}): Phase['jobs'] {
-  return (withSlow) =>
-    findFiles(glob, withSlow, except).map((file) =>
-      testFiles(file, [file], { ...options, without: withSlow ? [] : (slowTitles[file] ?? []) }),
+  return (suite) =>
+    findFiles(glob, suite, except).map((file) =>
+      testFiles(file, [file], { ...options, without: suite === 'whole' ? [] : (slowTitles[file] ?? []) }),
     );
 }
 
 /** Runs each file once with each set of environment variables. */
 function longRuns(glob: string, ...sets: readonly Readonly<Record<string, string>>[]): Phase['jobs'] {
   const jobs = eachFile(glob, [], { limitMs: LONG_LIMIT_MS });
-  return () => sets.flatMap((variables) => jobs(true).map((job) => withVariables(variables, job)));
+  return () => sets.flatMap((variables) => jobs('whole').map((job) => withVariables(variables, job)));
 }
 
-function simulationJobs(): readonly Job[] {
-  const job = (glob: string): Job => testFiles(glob, findFiles(glob, true), { limitMs: SIMULATION_LIMIT_MS });
-  return [
-    ...['1/2', '2/2'].map((SHARE) => withVariables({ SHARE }, job(randomCdns))),
-    ...simulatedScenarios.map(job),
-  ];
+function simulationJobs(suite: Suite): readonly Job[] {
+  return Object.entries(simulations).flatMap(([name, glob]) => {
+    const job = testFiles(name, findFiles(glob, suite), { limitMs: SIMULATION_LIMIT_MS });
+    if (job.files.length === 0) return [];
+    return glob === simulations['random CDNs'] && isFullRun
+      ? ['1/2', '2/2'].map((SHARE) => withVariables({ SHARE }, job))
+      : [job];
+  });
 }
 
-/** Distributed mode has many tests, so it runs, and is repeated, on its own. */
+/** Distributed mode has many tests, so it gets its own process. */
 const folderOf = (file: string): string => /^(monitor\/distributed|[^/]+)/.exec(file)?.[0] ?? file;
 
 /** One process for each top-level folder, because starting Node takes longer than most tests. */
-function quickJobs(withSlow: boolean): readonly Job[] {
-  const groups = Map.groupBy(
-    findFiles('**/*.test.ts', withSlow, [randomCdns, ...simulatedScenarios]),
-    (file) =>
-      readProjectFile(file).startsWith('// Own process: ') ? file : `quick tests of ${folderOf(file)}`,
+function quickJobs(suite: Suite): readonly Job[] {
+  const groups = Map.groupBy(findFiles('**/*.test.ts', suite, Object.values(simulations)), (file) =>
+    readProjectFile(file).startsWith('// Own process: ') ? file : `quick tests of ${folderOf(file)}`,
   );
   return [...groups].map(([name, files]) => testFiles(name, files));
 }

@@ -1,4 +1,5 @@
 import type { TestEvent } from 'node:test/reporters';
+import { inspect } from 'node:util';
 
 export interface TestResult {
   readonly name: string;
@@ -7,6 +8,8 @@ export interface TestResult {
   readonly outcome: 'passed' | 'failed' | 'skipped';
   /** The reason for a skip. */
   readonly reason?: string;
+  /** The error of a failed test, with its stack. */
+  readonly error?: string;
 }
 
 /** Writes one JSON line per test. Node's own summary leaves out skipped suites and failed hooks. */
@@ -19,8 +22,9 @@ export default async function* resultReporter(events: AsyncIterable<TestEvent>):
     const reason = skip ?? todo ?? false;
     if (type === 'test:fail') {
       // A failed subtest has its own line.
-      const { failureType } = data.details.error as { readonly failureType?: string };
-      if (failureType !== 'subtestsFailed') yield line({ name, file, outcome: 'failed' });
+      const { failureType, cause, message } = data.details.error as Error & { readonly failureType?: string };
+      if (failureType !== 'subtestsFailed')
+        yield line({ name, file, outcome: 'failed', error: inspect(cause ?? message) });
     } else if (reason !== false) {
       yield line({ name, file, outcome: 'skipped', reason: reason === true ? 'no reason given' : reason });
     } else if (details.type !== 'suite' && !file.endsWith(name)) {

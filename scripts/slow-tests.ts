@@ -1,4 +1,4 @@
-/** What plain `npm test`, and so CI, leaves out. It runs with `FULL=yes`, and when its phase or file is named. */
+/** What CI leaves out. It runs with `FULL=yes`, and when its phase or file is named. */
 import { newestKubernetes } from '../e2e/tools/programs.ts';
 
 /** Globs of whole files. */
@@ -6,7 +6,6 @@ export const slowFiles: readonly string[] = [
   // Tests of the test equipment.
   'e2e/api/{control-plane,found-cluster}.itest.ts',
   'e2e/{api,cluster/found,conformance,distributed/testing,tools}/*.test.ts',
-  'scripts/test.itest.ts',
   'sim/{cache-farm,cache-responses,simulated-cache,traffic-ops}.test.ts',
   // Slow tests of rarer cases.
   'e2e/api/kube-watch.itest.ts',

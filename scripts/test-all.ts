@@ -12,7 +12,7 @@ const PART_LIMIT_MS = 24 * 3_600_000;
 
 /** The lines of `test.ts` that the summary repeats. */
 const TOTAL = /^\d+ passed, \d+ failed.*/gm;
-const PROBLEM = /^(FAILED TWICE|NEEDED A SECOND RUN|SKIPPED: \d+ tests): .*/gm;
+const PROBLEM = /^(FAILED|NEEDED A SECOND RUN|SKIPPED: \d+ tests): .*/gm;
 
 async function runPart(name: string): Promise<{ readonly succeeded: boolean; readonly summary: string }> {
   console.log(`\n=== ${name}`);

@@ -6,7 +6,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
 import { until } from '../common/testing/waiting.ts';
-import { program, testFiles, withVariables } from './jobs.ts';
+import { type Job, program, testFiles, withVariables } from './jobs.ts';
+import type { TestResult } from './result-reporter.ts';
 
 const runner = path.join(import.meta.dirname, 'test.ts');
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-runner-'));
@@ -16,8 +17,8 @@ after(() => fs.rmSync(folder, { recursive: true }));
 const environment = { PATH: process.env['PATH'] };
 
 /** Writes a test file. In it, `isFirst` is true only in the first run, and `note` appends to `FILE.notes`. */
-function fixture(text: string): string {
-  const file = path.join(fs.mkdtempSync(path.join(folder, 'case-')), 'a.test.ts');
+function fixture(text: string, name = 'a.test.ts'): string {
+  const file = path.join(fs.mkdtempSync(path.join(folder, 'case-')), name);
   const start = `import { spawn } from 'node:child_process';
     import fs from 'node:fs';
     import { after, describe, test } from 'node:test';
@@ -37,6 +38,14 @@ function run(file: string, more: NodeJS.ProcessEnv = {}): Promise<{ status: unkn
       resolve({ status: error === null ? 0 : error.code, output }),
     );
   });
+}
+
+async function runJob(job: Job, more: NodeJS.ProcessEnv = {}) {
+  const results: TestResult[] = [];
+  const output = await job.run({ environment: { ...environment, ...more } }, (result) =>
+    results.push(result),
+  );
+  return { results, output };
 }
 
 /** Waits until the process is gone or a zombie. */
@@ -59,13 +68,16 @@ describe('a run fails, and names the file at its end, for', () => {
     'a file without tests': '',
     'an exit with status 0': `test('a', () => {}); test('b', () => process.exit(0));`,
     'a crash': `test('a', () => process.kill(process.pid, 'SIGKILL'));`,
-    'a failure, and then an exit in the retry': `test('a', () => (isFirst ? fail() : process.exit(0)));`,
+    'a quick test that would pass a second run': `test('a', () => isFirst && fail());`,
   };
   for (const [what, text] of Object.entries(broken)) {
     test(what, async () => {
       const { status, output } = await run(fixture(text));
       assert.equal(status, 1, output);
-      assert.match(output, /\nFAILED TWICE: .*a\.test\.ts: .*\n\d passed, [12] failed\n$/);
+      assert.match(
+        output,
+        /\nFAILED: .*a\.test\.ts: .*\n {2}repeat with: SEED=1 npm test -- \S+a\.test\.ts\n\d passed, [12] failed\n$/,
+      );
     });
   }
 });
@@ -82,20 +94,57 @@ for (const text of [
   });
 }
 
-test('the retry repeats the earlier tests of the file, and only a test that fails twice counts', async () => {
+describe('a failed file that starts programs runs again, whole, and', () => {
+  const cases = [
+    ['passes if that run is clean', '', 0, /NEEDED A SECOND RUN: .*: b\n.*\n2 passed, 0 failed\n$/],
+    [
+      'fails if another test fails then',
+      'fail()',
+      1,
+      /SECOND RUN: .*: b\n.*\nFAILED: .*: a\n.*\n1 passed, 1 failed\n$/,
+    ],
+    ['fails if it exits then', 'process.exit(0)', 1, /\nFAILED: .*: the process crashed/],
+  ] as const;
+  for (const [what, inSecondRun, expected, summary] of cases) {
+    test(what, async () => {
+      const text = `test('a', () => { note('a'); if (!isFirst) { ${inSecondRun} } });
+        test('b', () => isFirst && fail());`;
+      const file = fixture(text, 'a.itest.ts');
+      const { status, output } = await run(file);
+      assert.deepEqual([status, notes(file)], [expected, 'aa']);
+      assert.match(output, summary);
+    });
+  }
+});
+
+test('a failure shows with its command and its error while the file still runs', async (t) => {
   const file = fixture(`describe('s', () => {
-    test('a', () => { note('a'); if (!isFirst) fail(); });
-    test('b', () => { note('b'); if (isFirst) fail(); });
+    test('a', fail);
+    test('b', () => new Promise(() => setInterval(() => {}, 99)));
   });`);
-  const { status, output } = await run(file);
-  assert.deepEqual([status, notes(file)], [0, 'abab']);
-  assert.match(output, /NEEDED A SECOND RUN: .*: b\n2 passed, 0 failed\n$/);
+  const child = spawn(process.execPath, [runner, file], { env: { ...environment, FULL: 'yes', SEED: '7' } });
+  t.after(() => child.kill());
+  let output = '';
+  child.stdout.on('data', (chunk) => {
+    output += chunk;
+  });
+  const expected = `: a\n  repeat with: FULL=yes SEED=7 npm test -- ${file}\n    Error: expected\n`;
+  await until('the failure to show', () => output.includes(expected));
+});
+
+test('the command for a failure names only the file of the test', () => {
+  const job = testFiles('two', ['a.test.ts', 'b.test.ts']);
+  assert.equal(job.commandFor(path.resolve('b.test.ts')), 'npm test -- b.test.ts');
+  assert.equal(job.commandFor(path.resolve('helper.ts')), 'npm test -- a.test.ts b.test.ts');
 });
 
 test('properties get the same cases in every run and retry, and new ones with FULL=yes', async () => {
   const draw = async (more: NodeJS.ProcessEnv): Promise<string> => {
-    const file = fixture(`import * as fc from '${import.meta.resolve('fast-check')}';
-      test('a', async () => { note(await fc.sample(fc.integer(), 9) + ' '); fail(); });`);
+    const file = fixture(
+      `import * as fc from '${import.meta.resolve('fast-check')}';
+      test('a', async () => { note(await fc.sample(fc.integer(), 9) + ' '); fail(); });`,
+      'a.itest.ts',
+    );
     await run(file, more);
     const [first = '', retry] = notes(file).split(' ');
     assert.equal(retry, first);
@@ -117,7 +166,7 @@ test('a file that leaves a process running still ends, loses no result, and the 
 for (const body of ['{ for (;;); }', 'new Promise(() => {})']) {
   test(`a test that hangs is ended, and fails: ${body}`, async () => {
     const job = testFiles('hangs', [fixture(`test('a', () => ${body});`)], { limitMs: 2000 });
-    const { results, output } = await job.run({ environment });
+    const { results, output } = await runJob(job);
     assert.match(output, /ENDED: .* was still running after 2 s/);
     assert.equal(results.at(-1)?.outcome, 'failed');
   });
@@ -125,7 +174,7 @@ for (const body of ['{ for (;;); }', 'new Promise(() => {})']) {
 
 test('tests that are left out do not count as skipped', async () => {
   const file = fixture(`test('a', async (t) => { await t.test('slow 1', fail); }); test('slow 2', fail);`);
-  const { results } = await testFiles('some', [file], { without: ['slow 1', 'slow 2'] }).run({ environment });
+  const { results } = await runJob(testFiles('some', [file], { without: ['slow 1', 'slow 2'] }));
   assert.deepEqual(results, [{ name: 'a', file, outcome: 'passed' }]);
 });
 
@@ -136,7 +185,7 @@ for (const [script, outcomes] of [
   ['echo 2 passed, 1 failed, 1 skipped', 'passed,passed,failed,skipped'],
 ] as const) {
   test(`the program "${script}" counts as ${outcomes}`, async () => {
-    const { results } = await program('shell', 'sh', ['-c', script]).run({ environment });
+    const { results } = await runJob(program('shell', ['/bin/sh', '-c', script]));
     assert.equal(results.map(({ outcome }) => outcome).join(), outcomes);
   });
 }
@@ -156,9 +205,10 @@ test('a file that runs alone ends before the others start', () => {
 });
 
 test('a job gets its variables in addition to those of the run', async () => {
-  const job = withVariables({ A: 'job' }, program('shell', 'sh', ['-c', 'echo $A $B']));
-  const { output } = await job.run({ environment: { ...environment, A: 'run', B: 'run' } });
+  const job = withVariables({ A: 'job' }, program('shell', ['/bin/sh', '-c', 'echo $A $B']));
+  const { output } = await runJob(job, { A: 'run', B: 'run' });
   assert.deepEqual([job.name, output], ['A=job shell', 'job run\n']);
+  assert.match(job.commandFor(''), /^A=job npx /);
 });
 
 test('test:all continues after a part that fails or is unknown, and ends with a summary', () => {
@@ -171,7 +221,7 @@ test('test:all continues after a part that fails or is unknown, and ends with a 
   assert.equal(runAll(passing).status, 0);
   const { status, stdout } = runAll(fixture(`test('b', fail);`), 'typo', passing);
   assert.equal(status, 1);
-  assert.match(stdout, /=== summary, SEED=1\n✖ .*: 0 passed, 1 failed\n.*\n +FAILED TWICE: .*: b\n/);
+  assert.match(stdout, /=== summary, SEED=1\n✖ .*: 0 passed, 1 failed\n +FAILED: .*: b\n/);
   assert.match(stdout, /\n✖ .* typo: no result\n✔ .*: 1 passed, 0 failed\n$/);
 });
 

@@ -8,7 +8,7 @@ on:
   workflow_call:
     inputs:
       part:
-        description: A part of "npm run test:all" to run instead of "npm test"
+        description: A part of "npm run test:all" to run instead of the usual tests
         type: string
         default: ""
 

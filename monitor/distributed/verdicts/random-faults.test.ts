@@ -1,30 +1,28 @@
+/** Continues with the seeds after those of `random-sample.test.ts`. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { randomRuns, seed } from '../../../common/testing/full-run.ts';
-import { runSeed } from '../testing/random-run.ts';
+import { isFullRun, seed } from '../../../common/testing/full-run.ts';
+import { SAMPLE, seedsFrom, testSeeds } from '../testing/seed-tests.ts';
 
 const PROMISES = ['healthy', 'kept', 'down', 'status'];
 
+/** Most faults show in `mixed`. The full run has the `fixed` seeds from 1, and `drawn` new ones. */
 const KINDS = [
-  { kind: 'groups', checks: PROMISES, ...randomRuns(200, 1000) },
-  { kind: 'sites', checks: PROMISES, ...randomRuns(40, 300) },
-  { kind: 'mixed', checks: ['cache up', 'cache down', 'service up'], ...randomRuns(12, 700) },
+  { kind: 'groups', checks: PROMISES, inCi: 8, fixed: 200, drawn: 1000 },
+  { kind: 'sites', checks: PROMISES, inCi: 6, fixed: 40, drawn: 300 },
+  { kind: 'mixed', checks: ['cache up', 'cache down', 'service up'], inCi: 20, fixed: 20, drawn: 700 },
 ] as const;
 
 /** With `SHARE=2/3`, this is the second of three processes that share the seeds. */
 const [share = 1, shares = 1] = process.env['SHARE']?.split('/').map(Number) ?? [];
 
-for (const { kind, checks, numRuns } of KINDS) {
-  it(`monitors are right in ${numRuns} random CDNs of the kind ${kind}, from seed ${seed}`, async () => {
-    const totals = new Map<string, number>();
-    const messages: string[] = [];
-    for (let run = share - 1; run < numRuns; run += shares) {
-      const { failure, counts } = await runSeed(kind, seed + run);
-      if (failure !== null) messages.push(failure);
-      for (const [check, count] of counts) totals.set(check, (totals.get(check) ?? 0) + count);
-    }
-    if (messages.length > 0) assert.fail(messages.join('\n\n'));
+for (const { kind, checks, inCi, fixed, drawn } of KINDS) {
+  const all = isFullRun ? [...seedsFrom(seed, drawn), ...seedsFrom(1, fixed)] : seedsFrom(seed, inCi);
+  const seeds = [...new Set(all)].slice(SAMPLE[kind]).filter((_, index) => index % shares === share - 1);
+  const totals = testSeeds(kind, seeds);
+
+  it(`the random CDNs of the kind ${kind} use every check`, () => {
     for (const check of checks)
-      assert.ok((totals.get(check) ?? 0) > numRuns / shares, `few checks of "${check}"`);
+      assert.ok((totals.get(check) ?? 0) > seeds.length, `few checks of "${check}"`);
   });
 }

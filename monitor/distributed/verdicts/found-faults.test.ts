@@ -1,0 +1,76 @@
+/**
+ * The seeds that have found a fault, each below a comment that names it. A change to what the simulation draws gives a
+ * seed another CDN, so give each fault a scenario too.
+ */
+
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { runSeed } from '../testing/random-run.ts';
+import { testSeeds } from '../testing/seed-tests.ts';
+
+testSeeds(
+  'mixed',
+  [
+    // Nothing ends a last state.
+    3,
+    // Facts are applied in the wrong order, or read from a status text.
+    5,
+    // The result of one IP family counts for the other.
+    15,
+    // A starting monitor serves verdicts too early.
+    225,
+    // A verdict returns from another monitor as evidence.
+    305,
+    // A poll that checks less overrules the owner.
+    386,
+    // A legacy or Go owner that loses its path takes healthy caches down in groups that reach them.
+    60, 214, 216, 669,
+    // A legacy or Go member keeps a delivery service up above its limit.
+    183, 325, 345,
+    // A monitor that reaches only slow, distant caches answers 503.
+    540,
+    // Failed statistics of a firewalled legacy member replace the owner's.
+    50226,
+    // A stand-in's first poll has no rate, and lifts an overload on a legacy owner.
+    60192,
+    // A starting legacy monitor takes a cache down before it has tried the other IP family.
+    60213,
+    // An older owner that missed the end of a maintenance keeps the cache ADMIN_DOWN; `exceptions.ts` allows that.
+    1742190759,
+  ],
+);
+
+testSeeds(
+  'groups',
+  [
+    // A cache with two IP families dies with its group, and is found late.
+    1041, 60097,
+    // A group that is cut off becomes the stand-in for a dead site.
+    1742191127,
+  ],
+);
+
+testSeeds(
+  'sites',
+  [
+    // The simulation expects news of a cache through a monitor whose snapshot lacks it.
+    1742190595,
+    // Old statuses get the date of a snapshot that arrives between two requests.
+    1742190680,
+  ],
+);
+
+/** The monitor still has these faults. Each seed must fail in this way; once it passes, it belongs above. */
+const OPEN_FAULTS = [
+  // With stats_over_http and health.fall 3, a restarted legacy monitor needs about 10 s to see a bandwidth overload.
+  ['mixed', 70136, /WRONG: a-0 has a1-0 up over ipv4: .*maximum bandwidth exceeded/],
+  // A cache with two IP families dies with its group, and is down over both only after the promised 19 s.
+  ['groups', 50188, /WRONG: b-0 breaks the promise "down": a1-0 /],
+] as const;
+
+for (const [kind, seed, expected] of OPEN_FAULTS) {
+  it(`the random CDN ${kind} ${seed} shows a known fault`, async () => {
+    const { failure } = await runSeed(kind, seed);
+    assert.match(failure ?? 'the seed passes; move it out of OPEN_FAULTS', expected);
+  });
+}
