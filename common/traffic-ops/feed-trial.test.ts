@@ -109,6 +109,7 @@ for (const [result, isUsed] of [
     const seen: Snapshot[] = [];
     const restarted = new TrafficOpsFeed({ ...options, onSnapshot: (snapshot) => void seen.push(snapshot) });
     restarted.start();
+    await until(() => seen.length > 0);
     await waitForPolls(trafficOps);
     await restarted.stop();
     assert.deepEqual([...new Set(seen.map(hasTypo))], [isUsed]);

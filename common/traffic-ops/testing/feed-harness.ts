@@ -62,9 +62,10 @@ export async function feedHarness(
 export const until = (isTrue: () => boolean | Promise<boolean>): Promise<void> =>
   untilNamed(String(isTrue), isTrue);
 
-/** Waits for three more polls of Traffic Ops. Use it to check that something does not happen. */
+/** Waits for at least three more polls of Traffic Ops. Use it to check that something does not happen. */
 export async function waitForPolls(trafficOps: FakeTrafficOps): Promise<void> {
-  const polls = (): number => trafficOps.lines.filter((line) => line.includes('monitoring')).length;
-  const before = polls();
-  await until(() => polls() >= before + 3);
+  const requests = (): number => trafficOps.lines.filter((line) => line.includes('monitoring')).length;
+  const before = requests();
+  // One request may be on its way already, and a new snapshot makes a poll ask twice.
+  await until(() => requests() >= before + 5);
 }
