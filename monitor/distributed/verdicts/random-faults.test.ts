@@ -5,19 +5,25 @@ import { isFullRun, seed } from '../../../common/testing/full-run.ts';
 import { SAMPLE, seedsFrom, testSeeds } from '../testing/seed-tests.ts';
 
 const PROMISES = ['healthy', 'kept', 'down', 'status'];
+const COMPARISONS = ['cache up', 'cache down', 'service up'];
 
-/** Most faults show in `mixed`. The full run has the `fixed` seeds from 1, and `drawn` new ones. */
+/**
+ * Most faults show in `mixed`. CI adds the `chosen` seeds, because few CDNs use the check "kept". The full run has
+ * `fixed` seeds from 1, and `drawn` new ones.
+ */
 const KINDS = [
-  { kind: 'groups', checks: PROMISES, inCi: 8, fixed: 200, drawn: 1000 },
-  { kind: 'sites', checks: PROMISES, inCi: 6, fixed: 40, drawn: 300 },
-  { kind: 'mixed', checks: ['cache up', 'cache down', 'service up'], inCi: 20, fixed: 20, drawn: 700 },
+  { kind: 'groups', checks: PROMISES, inCi: 6, chosen: [10, 12], fixed: 200, drawn: 1000 },
+  { kind: 'sites', checks: PROMISES, inCi: 4, chosen: [9, 14], fixed: 40, drawn: 300 },
+  { kind: 'mixed', checks: COMPARISONS, inCi: 20, chosen: [], fixed: 20, drawn: 700 },
 ] as const;
 
 /** With `SHARE=2/3`, this is the second of three processes that share the seeds. */
 const [share = 1, shares = 1] = process.env['SHARE']?.split('/').map(Number) ?? [];
 
-for (const { kind, checks, inCi, fixed, drawn } of KINDS) {
-  const all = isFullRun ? [...seedsFrom(seed, drawn), ...seedsFrom(1, fixed)] : seedsFrom(seed, inCi);
+for (const { kind, checks, inCi, chosen, fixed, drawn } of KINDS) {
+  const all = isFullRun
+    ? [...seedsFrom(seed, drawn), ...seedsFrom(1, fixed)]
+    : [...seedsFrom(seed, inCi), ...chosen];
   const seeds = [...new Set(all)].slice(SAMPLE[kind]).filter((_, index) => index % shares === share - 1);
   const totals = testSeeds(kind, seeds);
 
