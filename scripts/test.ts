@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { isFullRun, seed } from '../common/testing/full-run.ts';
-import { startSharedControlPlane } from '../e2e/api/shared-control-plane.ts';
+import type { SharedControlPlane } from '../e2e/api/shared-control-plane.ts';
 import { canInstallPackages, installMissingPackages, printMissingPackages } from './debian-packages.ts';
 import { namedFile, phases } from './phases.ts';
 import { projectRoot } from './project-files.ts';
@@ -70,6 +70,12 @@ function writeTimings(runs: readonly JobRun[], file: string, suite: Suite): void
   );
 }
 
+/** Its modules take seconds to load, and most runs do not need them. */
+async function startApiServer(): Promise<SharedControlPlane> {
+  const { startSharedControlPlane } = await import('../e2e/api/shared-control-plane.ts');
+  return startSharedControlPlane();
+}
+
 function suiteOf(args: readonly string[]): Suite {
   if (args.includes('--rest')) return 'rest';
   return isFullRun || args.length > 0 ? 'whole' : 'short';
@@ -105,7 +111,7 @@ async function main(args: readonly string[]): Promise<number> {
   // Kubernetes and Helm then collect garbage less often, which saves a quarter of their CPU time.
   process.env['GOGC'] ??= '400';
   const needsApiServer = parts.some(({ name }) => name === 'api' || name === 'chart');
-  const server = needsApiServer ? await startSharedControlPlane() : null;
+  const server = needsApiServer ? await startApiServer() : null;
   const environment = {
     ...process.env,
     ...server?.environment,
