@@ -7,7 +7,7 @@ export const isBenchmark = process.env['CLUSTER_BENCHMARK'] === 'yes';
 const forTests = {
   cdnSize: { edges: 90, cachegroups: 15 },
   intervals: { health: 3000, stat: 6000, peers: 3000, trafficOps: 3000, timeout: 2000 },
-  // Each cache stays broken for 36 s, which is longer than `NEVER_FOUND_MS`.
+  // Each cache stays broken for 34 s, which is longer than `NEVER_FOUND_MS`.
   faultCycle: { maxBroken: 9, everyMs: 2000 },
 };
 

@@ -67,8 +67,8 @@ export class CacheFaults {
 const STRIDE = 7;
 
 /**
- * Breaks a cache every `everyMs`, or restores the oldest one if `maxBroken` are broken. So each stays broken for
- * about twice `maxBroken` steps. Restores all at the end.
+ * Takes two steps in turn, `everyMs` apart: it breaks a cache, and restores the oldest if `maxBroken` are broken. So each
+ * stays broken for `2 * maxBroken - 1` steps. Restores all at the end.
  */
 export async function cycleFaults(
   truth: CacheFaults,
@@ -77,12 +77,15 @@ export async function cycleFaults(
   { maxBroken, everyMs }: { readonly maxBroken: number; readonly everyMs: number },
 ): Promise<void> {
   const broken: CacheName[] = [];
-  for (let step = 0; !isOver(); await sleep(everyMs)) {
-    const oldest = broken.length >= maxBroken ? broken.shift() : undefined;
-    const cache = oldest ?? caches[(step++ * STRIDE) % caches.length];
+  for (let turn = 0; !isOver(); turn++) {
+    const cache = caches[(turn * STRIDE) % caches.length];
     if (cache === undefined) return;
-    if (oldest === undefined) broken.push(cache);
+    broken.push(cache);
     await truth.toggle(cache);
+    await sleep(everyMs);
+    const oldest = broken.length >= maxBroken ? broken.shift() : undefined;
+    if (oldest !== undefined) await truth.toggle(oldest);
+    await sleep(everyMs);
   }
   for (const cache of broken) await truth.toggle(cache);
 }
