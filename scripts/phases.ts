@@ -65,6 +65,7 @@ export const phases: readonly Phase[] = [
     name: 'programs',
     about: 'whole programs, from Traffic Ops to CrStates, in legacy mode and with groups',
     jobs: (suite) => [
+      // These take longest, so they start first.
       ...eachFile('e2e/releases/*.itest.ts', [], { limitMs: LONG_LIMIT_MS })(suite),
       ...eachFile('**/*.itest.ts', ['e2e/{api,chart,cluster,releases,trafficserver,ui}/**'])(suite),
     ],

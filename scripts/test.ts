@@ -126,7 +126,9 @@ async function main(args: readonly string[]): Promise<number> {
     const concurrency = isOnRequest ? 1 : os.availableParallelism() * JOBS_PER_PROCESSOR;
     const first = await runJobs(jobs, concurrency, { environment, isShown: isOnRequest });
     if (files.length === 0 && !isInterrupted()) writeTimings(first, timings, suite);
-    return report(first, await repeatFailed(first, { environment }));
+    const final = await repeatFailed(first, { environment });
+    // The summary of an interrupted run would look like a pass.
+    return isInterrupted() ? 1 : report(first, final);
   } finally {
     await server?.stop();
   }
