@@ -8,12 +8,12 @@ const PROMISES = ['healthy', 'kept', 'down', 'status'];
 const COMPARISONS = ['cache up', 'cache down', 'service up'];
 
 /**
- * Most faults show in `mixed`. CI adds the `chosen` seeds, because few CDNs use the check "kept". The full run has
- * `fixed` seeds from 1, and `drawn` new ones.
+ * Most faults show in `mixed`. CI adds the `chosen` seeds, because few CDNs use the checks "kept" and "status". The
+ * full run has `fixed` seeds from 1, and `drawn` new ones.
  */
 const KINDS = [
   { kind: 'groups', checks: PROMISES, inCi: 6, chosen: [10, 12], fixed: 200, drawn: 1000 },
-  { kind: 'sites', checks: PROMISES, inCi: 4, chosen: [9, 14], fixed: 40, drawn: 300 },
+  { kind: 'sites', checks: PROMISES, inCi: 4, chosen: [5, 9, 14], fixed: 40, drawn: 300 },
   { kind: 'mixed', checks: COMPARISONS, inCi: 20, chosen: [], fixed: 20, drawn: 700 },
 ] as const;
 
