@@ -30,8 +30,13 @@ test('the demo shows three sites, one of which is cut off and returns', {
   const { page, errors, foreignRequests } = await openPage(browser, `${url}#groups`, desktop, '.card');
   const narrates = (line: RegExp, from: number): Promise<void> =>
     until(`the demo prints ${line}`, () => line.test(demo.output.slice(from)));
+  // A request may time out on a busy machine.
+  const metrics = (): Promise<string> =>
+    fetch(`${url}metrics`)
+      .then((response) => response.text())
+      .catch(() => '');
   const hasMetric = (line: string): Promise<void> =>
-    until(line, async () => (await (await fetch(`${url}metrics`)).text()).includes(`\n${line}\n`));
+    until(line, async () => (await metrics()).includes(`\n${line}\n`));
 
   await t.test('the other sites are reachable, and are not linked', async () => {
     await shows(page, '#site-head', /london · listed in the snapshot · certificate expires/);
