@@ -8,7 +8,7 @@ export interface PlannedPart extends Pick<Phase, 'name' | 'about'> {
 }
 
 const SHORT = '"npm test" (about 5 minutes on two cores)';
-const REST = '"npm run test:rest" (about 25 minutes on two cores; needs root and "npm run setup")';
+const REST = '"npm run test:rest" (about 30 minutes on two cores; needs root and "npm run setup")';
 
 function describePart({ name, about, jobs }: PlannedPart): string {
   const { size } = new Set(jobs.flatMap(({ files }) => files));
