@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { it, type TestContext } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
@@ -11,6 +12,7 @@ const hello = (): Server => createServer((_request, response) => response.end('h
 async function open(t: TestContext, server = hello(), address = '127.0.0.1:0'): Promise<Port> {
   const port = await new Port(server, address).open('httpListener');
   t.after(() => port.close(0));
+  await port.acceptorsAdded;
   return port;
 }
 
@@ -38,6 +40,20 @@ it('a second server cannot share the port, and the first one answers every clien
   await assert.rejects(open(t, second, `:${number}`), /EADDRINUSE/);
   const answers = await Promise.all(Array.from({ length: 50 }, () => ask({ port: number })));
   assert.deepEqual(new Set(answers.map(({ text }) => text)), new Set(['hello']));
+});
+
+it('a socket with SO_REUSEPORT cannot share the port', { skip: process.platform !== 'linux' }, async (t) => {
+  const { number: port } = await open(t);
+  const other = hello().listen({ host: '127.0.0.1', port, reusePort: true });
+  t.after(() => other.close());
+  await assert.rejects(once(other, 'listening'), { code: 'EADDRINUSE' });
+});
+
+it('a port works without the helper process', async (t) => {
+  const { execPath } = process;
+  process.execPath = `${execPath}-missing`;
+  const { number } = await open(t).finally(() => Object.assign(process, { execPath }));
+  assert.equal((await ask({ port: number })).text, 'hello');
 });
 
 it('closing waits for every response in progress, and frees the port', async (t) => {

@@ -1,20 +1,15 @@
 import type { Server } from 'node:http';
-import {
-  type AddressInfo,
-  createServer,
-  type ListenOptions,
-  type Server as NetServer,
-  type Socket,
-} from 'node:net';
+import { createServer, type ListenOptions, type Server as NetServer, type Socket } from 'node:net';
 import { parseListenAddress } from '../../../common/listen-address.ts';
 import { messageOf } from '../../../common/log.ts';
+import { copySocket } from './socket-copies.ts';
 
 /**
- * Node.js accepts one connection per listening socket and event loop iteration. On a full machine an iteration takes
- * a third of a second, so with one socket a router behind seven other clients would time out. Linux spreads the
- * connections of a port over all of its sockets.
+ * Node.js accepts one connection per file descriptor and event loop iteration. On a full machine an iteration takes
+ * a third of a second, so with one descriptor a router behind seven other clients would time out. They all belong to
+ * one socket, because `SO_REUSEPORT` would let other programs share the port.
  */
-const LISTENING_SOCKETS = process.platform === 'linux' ? 16 : 1;
+const ACCEPTORS = process.platform === 'linux' ? 16 : 1;
 
 /** A port on which an HTTP or HTTPS server listens. */
 export class Port<S extends Server = Server> {
@@ -23,6 +18,8 @@ export class Port<S extends Server = Server> {
   readonly address: string;
   /** Includes connections in a TLS handshake: the server waits for these when it closes, but cannot end them. */
   readonly connections = new Set<Socket>();
+  /** The port serves before this, with one acceptor. It never rejects. */
+  acceptorsAdded: Promise<void> = Promise.resolve();
   readonly #acceptors: NetServer[];
 
   constructor(server: S, address: string) {
@@ -43,10 +40,10 @@ export class Port<S extends Server = Server> {
     const { server, address } = this;
     const { host, port } = parseListenAddress(address, key);
     const where = { port, ...(host === undefined ? {} : { host }) };
-    // Each socket would count `maxConnections` on its own.
-    const isShared = LISTENING_SOCKETS > 1 && server.maxConnections === undefined;
     try {
-      await (isShared ? this.#listenShared(where) : listen(server, where));
+      await listen(server, where);
+      // Each acceptor would count `maxConnections` on its own.
+      if (ACCEPTORS > 1 && server.maxConnections === undefined) this.acceptorsAdded = this.#addAcceptors();
     } catch (error) {
       await this.close(0);
       throw new Error(`cannot listen on ${key} "${address}": ${messageOf(error)}`);
@@ -61,6 +58,8 @@ export class Port<S extends Server = Server> {
 
   /** Stops accepting connections, and waits for the open ones. Closes them after `graceMs`. */
   async close(graceMs: number): Promise<void> {
+    // The helper process would keep the socket open.
+    await this.acceptorsAdded;
     const cutOff = setTimeout(() => {
       this.server.closeAllConnections();
       for (const socket of this.connections) socket.destroy();
@@ -69,20 +68,14 @@ export class Port<S extends Server = Server> {
     clearTimeout(cutOff);
   }
 
-  async #listenShared(where: ListenOptions): Promise<void> {
-    // Shared sockets would also share the port with another monitor, so an unshared one checks that it is free.
-    const check = createServer();
-    await listen(check, where);
-    const { address: host, port } = check.address() as AddressInfo;
-    check.close();
-    const shared = { host, port, reusePort: true };
-    await listen(this.server, shared);
+  async #addAcceptors(): Promise<void> {
     // The same options as the server's own: see `answerHalfClosed`.
     const options = { noDelay: true, allowHalfOpen: !('setSecureContext' in this.server) };
-    while (this.#acceptors.length < LISTENING_SOCKETS) {
+    for (const handle of await copySocket(this.server, ACCEPTORS - 1)) {
       const acceptor = createServer(options, (socket) => this.server.emit('connection', socket));
       this.#acceptors.push(acceptor);
-      await listen(acceptor, shared);
+      // The other acceptors serve the same socket.
+      await listen(acceptor, handle).catch(() => {});
     }
   }
 }
