@@ -7,6 +7,8 @@ export type Suite = 'short' | 'rest' | 'whole';
 
 const longSimulations = {
   'simulated verdicts': 'monitor/distributed/verdicts/{outages,protection,scale-out,scenarios}.test.ts',
+  'simulated outages of monitors and paths':
+    'monitor/distributed/verdicts/{blindness,silence,slow-paths}.test.ts',
   'simulated groups and sites':
     'monitor/distributed/{ownership/cut-off,ownership/make-before-break,sites/scenarios,testing/simulation}.test.ts',
   'random CDNs': 'monitor/distributed/verdicts/random-faults.test.ts',

@@ -16,7 +16,6 @@ import { SiteAuthority, writeSiteCertificate } from '../../sim/sites/certificate
 import {
   at,
   caches,
-  FAILOVER_MS,
   type Host,
   MONITOR_PORT,
   monitors,
@@ -87,9 +86,8 @@ export async function startMonitor(
   const listener = { name: monitorName(name), ip: address, port: MONITOR_PORT };
   const { opsCfg, config } = await writeMonitorFiles(path.dirname(assignment), trafficOps, listener, {
     assignment_file: assignment,
-    group_failover_ms: FAILOVER_MS,
     ...(authority && {
-      ...{ site: siteName(site), site_listener: `${address}:${SITE_PORT}`, site_failover_ms: FAILOVER_MS },
+      ...{ site: siteName(site), site_listener: `${address}:${SITE_PORT}` },
       ...writeSiteCertificate(path.dirname(assignment), authority.issue(name, { names: `IP:${address}` })),
     }),
     log_location_event: 'stdout',

@@ -5,7 +5,6 @@ export type Site = (typeof sites)[number];
 export const ROUND_TRIP_MS = 300;
 /** In each direction. */
 export const LOSS_PERCENT = 3;
-export const FAILOVER_MS = 10_000;
 export const TRAFFIC_OPS_ADDRESS = '198.18.0.1';
 export const MONITOR_PORT = 8080;
 

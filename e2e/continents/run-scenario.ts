@@ -15,8 +15,8 @@ import { type Findings, Stage, seconds, timeOfDay } from './stage.ts';
 /** Both waits together let every group find out which cachegroups it reaches, even after a lost probe. */
 const SETTLE_MS = 25_000;
 const BEFORE_FAULT_MS = 10_000;
-/** Long enough for a failover and the polls that follow it. */
-const AFTER_FAULT_MS = 35_000;
+/** Long enough for the default failover of groups and the polls that follow it. */
+const AFTER_FAULT_MS = 80_000;
 
 export interface Result extends Partial<Findings> {
   readonly summary: string;

@@ -1,5 +1,5 @@
 import { sleep } from '../../common/testing/waiting.ts';
-import { at, caches, cachesOf, FAILOVER_MS, monitors, otherBuilding, outside, sites } from './layout.ts';
+import { at, caches, cachesOf, monitors, otherBuilding, outside, sites } from './layout.ts';
 import { block, unblock } from './network.ts';
 import type { Stage } from './stage.ts';
 
@@ -70,7 +70,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   },
   'dead-site': {
     situation: 'a site dies with its monitors',
-    limitMs: FAILOVER_MS + DETECTION_LIMIT_MS,
+    limitMs: 15_000,
     inject: (stage) => stage.powerOff(at('c')),
   },
   'dead-monitors': {

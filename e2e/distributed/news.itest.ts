@@ -11,8 +11,9 @@ const peersMs = 600_000;
 it('if a group loses most of its caches at the same time, the others report them down and keep them down', async (t) => {
   const cdn = await SimulatedCdn.start({
     world: {
-      edges: 40,
-      cachegroups: 4,
+      edges: 45,
+      // Two of them die. Over two thirds would look like a broken uplink.
+      cachegroups: 3,
       intervals: { health: 1000, peers: peersMs, trafficOps: 5000 },
       // Long enough that simulated caches never time out on a busy host.
       profile: { connectionTimeoutMs: 4000 },

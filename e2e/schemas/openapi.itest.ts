@@ -44,7 +44,7 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /\.(quorumProblem|peerReason|upFrom|handovers\[|unreachableCachegroups\[|cachegroupsWithoutBackup\[)/,
   /\.(failingAgeMs|certificate.problem)$/,
   // Findings of such faults, and of full or trickling caches.
-  /\.findings\.(overloadedOn|needs|hold.errors|isTooSlow|isLastState)/,
+  /\.findings\.(overloadedOn|needs|hold.errors|isTooSlow|isOnlySlow|isDenied|isLastState)/,
   // Faults that e2e/ui/on-call.itest.ts causes: all polls fail, and a monitor stops.
   /\.(failedPolls|unknownSeconds|isStopped)$/,
   // It appears half a minute after a site is lost.

@@ -1,4 +1,4 @@
-import type { CacheName, GroupName } from '../../common/ids.ts';
+import type { CachegroupName, CacheName, GroupName } from '../../common/ids.ts';
 import { groupName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
@@ -14,7 +14,7 @@ import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import type { PeerOpinion } from '../peers/peer-answer.ts';
 import type { RemotePollResult } from './opinion-format.ts';
-import { fetchErrorIn, parseStatusText } from './status-texts.ts';
+import { fetchErrorIn, isAdminDown, parseStatusText } from './status-texts.ts';
 
 /** The route `/api/second-opinion` of earlier releases. */
 export interface SecondOpinions {
@@ -28,6 +28,7 @@ export interface OlderMonitorsOptions {
   readonly self: () => Observer;
   readonly observers: Observers;
   readonly caches: ObservedCaches;
+  readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
   readonly opinions: SecondOpinions;
   /** Returns false if this monitor sends no checks, and so takes every verdict as it is. */
   readonly canCheck: () => boolean;
@@ -64,11 +65,15 @@ export class OlderMonitors {
     this.#options = options;
   }
 
-  /** Records the verdicts of one monitor, or with an empty name those of a whole group. */
-  receive(group: GroupName, name: string, verdicts: ReadonlyMap<CacheName, PeerOpinion>): void {
+  /** Records the verdicts of one monitor, or with an empty name those of a whole group. They date from the request. */
+  receive(
+    group: GroupName,
+    name: string,
+    verdicts: ReadonlyMap<CacheName, PeerOpinion>,
+    atMs = this.#options.now(),
+  ): void {
     const { observers, caches, now, onChange } = this.#options;
     const observer = observers.get(group, name, true);
-    const atMs = now();
     observer.heardMs = atMs;
     // Second opinions come from the whole group.
     if (group !== this.#options.self().group) observers.get(group, '', true).heardMs = atMs;
@@ -79,15 +84,21 @@ export class OlderMonitors {
       reported.push(cache);
       if (this.addVerdict(cache, { observer, verdict, lastPollMs, atMs })) onChange();
     }
-    caches.review(reported, atMs);
+    caches.review(reported, now());
   }
 
   /** Adds one observation for each IP family that the monitor polls. Returns true if any is a change. */
   addVerdict(cache: ObservedCache, poll: OlderPoll): boolean {
-    const { caches, observers, now, canCheck } = this.#options;
+    const { caches, observers, now, canCheck, ownersOf } = this.#options;
     const { observer, verdict } = poll;
     const { isLastState, upFrom } = findingsOf(canCheck() ? verdict.cause : undefined);
-    if (isLastState) return false;
+    // A status comes from a snapshot of unknown age, so only the owner's counts.
+    const isForeignStatus =
+      canCheck() &&
+      isAdminDown(statusText(verdict)) &&
+      cache.state.monitored.status === 'REPORTED' &&
+      !ownersOf(cache.cachegroup).includes(observer.group);
+    if (isLastState || isForeignStatus) return false;
     const known = getOrCreate(this.#families, observer, () => new Set<Family>());
     for (const family of FAMILIES) if (isUpOver(verdict, family)) known.add(family);
     const { hasIpv4, hasIpv6 } = cache.state.monitored;

@@ -35,6 +35,8 @@ function overloadIn(text: string): Findings['overload'] {
   return text.startsWith('REPORTED - held until ') ? 'held' : 'limit';
 }
 
+export const isAdminDown = (text: string): boolean => text.startsWith('ADMIN_DOWN');
+
 /** Returns the error in the status of a cache that could not be fetched, or null for any other status. */
 export const fetchErrorIn = (text: string): string | null => FETCH_ERROR.exec(text)?.[1] ?? null;
 

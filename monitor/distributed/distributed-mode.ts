@@ -19,8 +19,9 @@ import { GroupPeering } from './group-peering.ts';
 import type { GroupPlan } from './group-plan.ts';
 import { groupsView } from './groups-view.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
+import { longestFailoverMs } from './ownership/failover.ts';
 import { PollProgress } from './ownership/handover.ts';
-import type { MemberPollOutcome } from './ownership/member-liveness.ts';
+import { outcomeOf } from './ownership/member-liveness.ts';
 import { membersOf } from './ownership/responsibility.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
 import { takeoverText } from './ownership/who-polls.ts';
@@ -122,6 +123,7 @@ export class DistributedMode {
             log: logs.for('statistics'),
             hasGroupVerdict: (cache) => this.#isMonitoredByGroup(cache),
             groupOf: (cache) => this.groupOf(cache) ?? 'unknown',
+            failoverMs: () => longestFailoverMs(settings().monitor),
             observed: this.verdicts.knowledge.caches,
           })
         : null;
@@ -264,6 +266,10 @@ export class DistributedMode {
     return this.verdicts.network.cutOffReason(monotonicNow());
   }
 
+  get blindReason(): string | null {
+    return this.verdicts.blindness.reason;
+  }
+
   /** A monitor that is cut off cannot take over the caches of others. */
   get isCutOff(): boolean {
     return this.cutOffReason !== null;
@@ -390,6 +396,3 @@ export class DistributedMode {
     this.#ownershipChanged();
   }
 }
-
-const outcomeOf = (outcome: PolledPeer<MonitorName>['outcome']): MemberPollOutcome =>
-  outcome.kind === 'answer' ? 'answered' : outcome.isStarting === true ? 'starting' : 'failed';

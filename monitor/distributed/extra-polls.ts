@@ -65,6 +65,7 @@ const CURRENT_MS = 5000;
 interface Finished {
   readonly evaluation: PollEvaluation;
   readonly result: PollResult;
+  readonly endMs: number;
 }
 
 /** A cache that is polled over one IP family, for one purpose. */
@@ -233,8 +234,9 @@ export class ExtraPolls {
           entry.isRunning = false;
           if (parsed.kind === 'error') connection.reconnect();
           this.#options.gzip?.record(result, parsed.kind === 'sample');
-          const evaluation = polls.record(monitored, toParsedPoll(result, 'health', parsed));
-          resolve(isOwnFault(result.outcome) ? null : { evaluation, result });
+          const poll = toParsedPoll(result, 'health', parsed);
+          const evaluation = polls.record(monitored, poll);
+          resolve(isOwnFault(result.outcome) ? null : { evaluation, result, endMs: poll.monotonicMs });
         }),
       );
     };
@@ -262,7 +264,8 @@ const isOwnFault = (outcome: FetchOutcome): boolean =>
   outcome.kind === 'failure' &&
   (outcome.failure.class === 'out_of_files' || outcome.failure.isEvicted === true);
 
-const extraPollResult = ({ evaluation, result }: Finished): ExtraPollResult => ({
+const extraPollResult = ({ evaluation, result, endMs }: Finished): ExtraPollResult => ({
+  endMs,
   evaluation,
   response: responseOf(result),
   durationMs: result.durationMs,

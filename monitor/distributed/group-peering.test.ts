@@ -123,6 +123,23 @@ describe('the report of another group', () => {
     assert.equal(paths.has('/publish/CrStates'), false);
   });
 
+  for (const [status, body] of [
+    [429, ''],
+    [404, ''],
+    [200, '<html>'],
+    [200, '{"version":1,"mon'],
+    [200, '{"version":1,"monitors":7}'],
+  ] as const) {
+    it(`is still requested after one response with ${status} ${body}`, async (t) => {
+      const { group, paths, requests } = await reportingGroup(t, (response, report): unknown =>
+        requests.length === 2 ? response.writeHead(status).end(body) : response.end(report),
+      );
+      peeringOf(t).peering.apply([group], null, options);
+      await until('more reports are requested', () => requests.length > 3);
+      assert.equal(paths.has('/publish/CrStates'), false);
+    });
+  }
+
   it('is fetched again after an internal error', async (t) => {
     const { group } = await reportingGroup(t);
     const faults: unknown[] = [];

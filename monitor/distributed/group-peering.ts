@@ -197,7 +197,8 @@ export class GroupPeering {
   }
 
   /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
-  async #fetchReport(group: GroupName, { name, url }: Member, isEarly: boolean): Promise<ReportOutcome> {
+  async #fetchReport(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
+    const { name, url } = member;
     const { verdicts, links } = this.#options;
     const { roundTripMs } = verdicts.network;
     const site = isSiteUrl(url) ? siteOfGroup(group) : undefined;
@@ -227,7 +228,11 @@ export class GroupPeering {
         cursorOf: outcome.report.site?.monitor,
         relay,
       });
-    else if (outcome.isUnknownRoute) this.#fetched.delete(name);
+    else if (outcome.isUnknownRoute) {
+      // A proxy may have sent one error page, so only the test decides that a monitor is older.
+      if (this.#fetched.delete(name)) return this.#fetchReport(group, member, isEarly);
+      return { ...outcome, isUnknownRoute: false };
+    }
     return outcome;
   }
 
@@ -302,7 +307,7 @@ export class GroupPeering {
       verdicts.network.groupResponded(group, times.monotonicMs - durationMs, times.monotonicMs);
       // In legacy mode, `?local` includes what the monitor has read from its peers, and so from this one.
       const isLegacy = isDeveloperMonitor !== true && verdicts.older.coversCdn(caches);
-      verdicts.older.receive(group, isLegacy ? member : '', caches);
+      verdicts.older.receive(group, isLegacy ? member : '', caches, times.monotonicMs - durationMs);
       this.#poller.asksForRaw(member, isLegacy);
       return { polled, known: caches.keys() };
     }

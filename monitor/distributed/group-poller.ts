@@ -138,6 +138,7 @@ export class GroupPoller {
       return (hasOlder ? wholeMs : Math.min(wholeMs, EARLY_REPORT_SPACING_MS)) + this.newsDelayMs;
     };
     const early = new EarlyPolls(spacingMs, () => {
+      if (this.#mustWait(target)) return false;
       const member = target.rotation.startEarly(
         polled.hasNews ? (polled.announcer?.member.name ?? null) : null,
       );
@@ -160,8 +161,13 @@ export class GroupPoller {
     return polled;
   }
 
+  /** If CPU is short, a second request to a group would only add to the work that delays the first. */
+  #mustWait({ rotation }: Link): boolean {
+    return rotation.isBusy && (this.#options.stretch?.() ?? 1) > 1;
+  }
+
   #tick(polled: PolledGroup): void {
-    const members = polled.target.rotation.next();
+    const members = this.#mustWait(polled.target) ? [] : polled.target.rotation.next();
     polled.isTickDue = members.length === 0;
     for (const member of members) this.#poll(polled, member, false);
   }

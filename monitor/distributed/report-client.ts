@@ -87,14 +87,13 @@ export async function fetchReport(
   }
 }
 
-/** @throws Unreadable */
-function parseReport(json: string): Report {
-  let value: unknown = null;
+/** @throws Unreadable if the response is another kind of document, and Error if it is a malformed report */
+function parseReport(text: string): Report {
   try {
-    value = JSON.parse(json);
-  } catch {
-    // The next line names the problem.
+    const value: unknown = text.startsWith('{') ? JSON.parse(text) : null;
+    if (isReport(value)) return readReport(value);
+  } catch (error) {
+    throw new Error(`its report is malformed: ${reasonOf(error)}`);
   }
-  if (!isReport(value)) throw new Unreadable('the response is no report');
-  return readReport(value);
+  throw new Unreadable('the response is no report');
 }

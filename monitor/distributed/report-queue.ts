@@ -2,7 +2,7 @@ import { Slicer } from '../../common/slicer.ts';
 import { oneStep } from '../../common/work.ts';
 
 /** Long enough that reports keep up on a busy monitor, and short enough that its polls and routers do too. */
-const SLICE_MS = 100;
+const SLICE_MS = 200;
 
 const slicer = new Slicer({ sliceMs: SLICE_MS });
 

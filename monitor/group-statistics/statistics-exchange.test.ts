@@ -103,10 +103,12 @@ async function exchangeWith(
     links: linksOf(t, groups),
     statistics,
     log: { debug() {}, info() {}, warning: (text: string) => warnings.push(text), error() {} },
+    failoverMs: () => 0,
     observed: {
       get: () => undefined,
       polledBy: () => [],
       restsOnAnswer: () => false,
+      hasDiedUnpolled: () => false,
       hasLostOwnPath: () => false,
     },
     hasGroupVerdict: () => true,

@@ -27,6 +27,7 @@ export interface Observed {
   /** Returns the cachegroups that answer the scheduled polls of these groups. */
   polledBy(groups: readonly GroupName[]): readonly CachegroupName[];
   restsOnAnswer(cache: CacheName): boolean;
+  hasDiedUnpolled(cache: CacheName): boolean;
   hasLostOwnPath(): boolean;
 }
 
@@ -35,6 +36,8 @@ export interface StatisticsExchangeOptions {
   readonly links: Links;
   readonly statistics: Statistics;
   readonly observed: Observed;
+  /** Returns the time after which another group takes over from a silent one. */
+  readonly failoverMs: () => number;
   readonly log: Log;
   readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
   readonly groupOf: OtherMonitors['groupOf'];
@@ -189,7 +192,13 @@ export class StatisticsExchange implements OtherMonitors {
       const runningMs = Math.max(0, ...[...transfers].map(({ startMs }) => nowMs - startMs));
       for (const { name } of target.members) delays.set(name, periodMs + runningMs);
     }
-    this.#options.statistics.expire(beforeMs, Date.now(), (from) => delays.get(from) ?? 0);
+    const { statistics, observed, failoverMs } = this.#options;
+    statistics.expire(beforeMs, Date.now(), ({ cache, from }) => {
+      // The clients of a dead cache move to others, and must not count twice.
+      if (observed.hasDiedUnpolled(cache)) return Number.NEGATIVE_INFINITY;
+      // A living one keeps its traffic until a stand-in measures it.
+      return (delays.get(from) ?? 0) + (observed.restsOnAnswer(cache) ? failoverMs() : 0);
+    });
   }
 
   /** Asks the link's members in turn, until one has sent its statistics. */

@@ -24,7 +24,7 @@ export type ServerFinding =
   | { readonly kind: 'passed' | 'online' | 'profile-missing' | 'not-available' }
   | { readonly kind: 'out-of-service'; readonly status: ServerStatus; readonly isAnswering: boolean }
   | ({ readonly kind: 'poll-failed'; readonly second: SecondOpinion | null } & PollError)
-  | { readonly kind: 'threshold'; readonly violation: Violation };
+  | { readonly kind: 'threshold'; readonly violation: Violation; readonly isOnlySlow?: true };
 
 /** Why a poll has no usable payload. */
 export interface PollError {
@@ -33,6 +33,8 @@ export interface PollError {
   readonly isServing?: boolean;
   /** True if the response began, but did not end within the timeout. */
   readonly isTooSlow?: boolean;
+  /** True for a 4xx status, which is how a cache refuses a monitor that is not on its access list. */
+  readonly isDenied?: boolean;
 }
 
 export interface InterfaceProblem {
@@ -67,6 +69,9 @@ export interface Findings {
   readonly hold?: Hold | undefined;
   /** As in `PollError`. */
   readonly isTooSlow?: boolean | undefined;
+  readonly isDenied?: boolean | undefined;
+  /** True if the cache passes all checks except the threshold on `queryTime`. */
+  readonly isOnlySlow?: boolean | undefined;
   /** The group that reaches the cache while its poller does not. */
   readonly upFrom?: string | undefined;
   /** True if no monitor can confirm the verdict now. */

@@ -23,7 +23,12 @@ function findingsOfPoll(cause: PollCause): Findings {
   const stats = cause.kind === 'threshold' ? [cause.violation.stat] : [];
   const isOverLimit = cause.kind === 'threshold' || (cause.kind === 'passed' && isFull);
   const isComplete = cause.interfaces.every(({ kind }) => kind !== 'missing');
-  return { overload: isOverLimit && isComplete ? 'limit' : undefined, needs: measurementFor(stats, isFull) };
+  const isOnlySlow = cause.kind === 'threshold' && cause.isOnlySlow && cause.interfaces.length === 0;
+  return {
+    overload: isOverLimit && isComplete ? 'limit' : undefined,
+    needs: measurementFor(stats, isFull),
+    ...(isOnlySlow && { isOnlySlow }),
+  };
 }
 
 /** Returns what it takes to check these violated statistics, or a full interface. */

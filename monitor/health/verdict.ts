@@ -145,7 +145,10 @@ function checkServer(cache: HealthRules, evaluation: PollEvaluation): ServerFind
     return { ...evaluation, kind: 'poll-failed', second: evaluation.second ?? null };
   if (evaluation.notAvailable) return { kind: 'not-available' };
   const violation = firstViolation(cache.computedThresholds, evaluation) ?? evaluation.rawViolation;
-  return violation === null ? HEALTHY : { kind: 'threshold', violation };
+  if (violation === null) return HEALTHY;
+  const others = cache.computedThresholds.filter(({ stat }) => stat !== 'queryTime');
+  const isOnlySlow = (firstViolation(others, evaluation) ?? evaluation.rawViolation) === null;
+  return { kind: 'threshold', violation, ...(isOnlySlow && { isOnlySlow }) };
 }
 
 function checkInterfaces(cache: HealthRules, evaluation: PollEvaluation): readonly InterfaceProblem[] {

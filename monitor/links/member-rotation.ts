@@ -87,6 +87,11 @@ export class MemberRotation {
     return names.sort((a, b) => Number(this.isAnswering(b)) - Number(this.isAnswering(a)));
   }
 
+  /** True while a request to a healthy member is running. */
+  get isBusy(): boolean {
+    return [...this.#states.values()].some(({ failures, isRunning }) => failures === 0 && isRunning);
+  }
+
   /** True if any member is expected to respond to the next request. */
   get hasHealthyMember(): boolean {
     return [...this.#states.values()].some(({ failures }) => failures === 0);

@@ -185,9 +185,13 @@ export class MissingRouteError extends Error {
   }
 }
 
+/** These concern one request: it was unreadable, too slow, too long or one too many. */
+const PASSING_STATUSES: readonly number[] = [400, 408, 413, 414, 429, 431];
+
 /** Returns true if a monitor lacks the route. A Go monitor may answer with its web page. */
 export const isUnknownRoute = (error: unknown): boolean =>
-  error instanceof Unreadable || (error instanceof StatusError && error.status < 500);
+  error instanceof Unreadable ||
+  (error instanceof StatusError && error.status < 500 && !PASSING_STATUSES.includes(error.status));
 
 /**
  * Sends a request to another monitor. Like a peer poll, it follows that monitor's redirect to HTTPS.

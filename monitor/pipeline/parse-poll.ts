@@ -63,9 +63,11 @@ function errorOf(reason: string, probe: PollResult['probe'], outcome: PollResult
   const failure = outcome.kind === 'failure' ? outcome.failure : null;
   const isServing = failure === null ? probe.service !== undefined : failure.isServing;
   const isTooSlow = failure?.class === 'timeout' && failure.status !== undefined;
+  const isDenied = Math.floor((failure?.status ?? 0) / 100) === 4;
   return {
     ...(isServing ? { reason: UNMEASURED + reason, isServing } : { reason }),
     ...(isTooSlow && { isTooSlow }),
+    ...(isDenied && { isDenied }),
   };
 }
 

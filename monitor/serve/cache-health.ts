@@ -9,15 +9,15 @@ import { statusText } from '../health/status-text.ts';
 import type { Route } from './http/app.ts';
 import { type Reply, textError, unavailable } from './http/reply.ts';
 import { decodedPath, quoted } from './http/url.ts';
-import type { Served } from './served.ts';
+import { noVerdictsReason, type Served } from './served.ts';
 
-type Source = Pick<Served, 'states' | 'combined' | 'peering'>;
+type Source = Pick<Served, 'states' | 'combined' | 'peering' | 'groups'>;
 type Index = ReadonlyMap<string, readonly CacheState[]>;
 
 const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
 
 export function cacheHealthRoute(source: Source): Route {
-  const { states, peering } = source;
+  const { states } = source;
   const indexes = new WeakMap<readonly CacheState[], Index>();
   const find = (typed: string): readonly CacheState[] => {
     const named = states.get(cacheName(typed));
@@ -40,7 +40,7 @@ export function cacheHealthRoute(source: Source): Route {
         wanted === undefined ? familyOf(typed) : FAMILIES.find((one) => one === wanted.toLowerCase());
       if (wanted !== undefined && family === undefined)
         return textError(400, `family is ${quoted(wanted)}: must be ipv4 or ipv6`);
-      const problem = peering.quorumProblem();
+      const problem = noVerdictsReason(source);
       if (problem !== null) return unavailable(problem);
       // Caches may share an address. Clients can use it while one of them is available.
       const caches = find(typed);

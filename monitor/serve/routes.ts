@@ -34,7 +34,7 @@ import { monitorGroups, withContacts } from './monitor-groups.ts';
 import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
 import { marksOf } from './protection-marks.ts';
-import type { Served } from './served.ts';
+import { noVerdictsReason, type Served } from './served.ts';
 import { servedCache } from './statistics/cache-document.ts';
 import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from './statistics/routes.ts';
 import { targetsRoute } from './targets.ts';
@@ -124,7 +124,8 @@ export function createRoutes(served: Served): readonly Route[] {
       isUrgent: true,
       answer: ({ query }) => {
         // This monitor's own verdicts need no quorum.
-        const problem = query.has('raw') ? null : peering.quorumProblem();
+        if (query.has('raw')) return json(crStates(query));
+        const problem = query.has('local') ? peering.quorumProblem() : noVerdictsReason(served);
         return problem === null ? json(crStates(query)) : unavailable(problem);
       },
     },

@@ -45,6 +45,8 @@ export interface ServedGroups extends GroupVerdicts {
   readonly relievedGroups: ReadonlySet<GroupName>;
   /** True while this monitor publishes nothing because it is cut off from the caches. */
   readonly isCutOff: boolean;
+  /** Why this monitor knows too little of the CDN to answer routers, or null. */
+  readonly blindReason: string | null;
   /** Returns true if no monitor can confirm the verdict on a cache now. */
   isUnknown(cache: CacheName): boolean;
   /** Returns the observations that another monitor asks for, or null until there is a plan. */
@@ -113,3 +115,7 @@ export interface Served {
   /** Returns the reason why data routes respond 503, or null if the gate is open. */
   readonly gateClosedReason: () => string | null;
 }
+
+/** Returns why a monitor that is ready withholds its verdicts on the CDN, or null if it serves them. */
+export const noVerdictsReason = ({ peering, groups }: Pick<Served, 'peering' | 'groups'>): string | null =>
+  peering.quorumProblem() ?? groups?.blindReason ?? null;

@@ -7,13 +7,13 @@ import type { Route } from './http/app.ts';
 import { arrayParts, coalesced } from './http/pieces.ts';
 import { json, textError, unavailable } from './http/reply.ts';
 import { quoted } from './http/url.ts';
-import type { Served } from './served.ts';
+import { noVerdictsReason, type Served } from './served.ts';
 import { CACHE_FILTERS, cacheFilter, type TableState, tableState } from './web-ui/cache-filter.ts';
 
 const PARAMETERS = [...CACHE_FILTERS, 'port'];
 
 /** Prometheus keeps its last list if a request fails, so a monitor without verdicts must not send an empty one. */
-export const targetsRoute = ({ states, combined, peering, snapshot }: Served): Route => ({
+export const targetsRoute = ({ states, combined, peering, groups: others, snapshot }: Served): Route => ({
   path: '/api/targets',
   parameters: PARAMETERS,
   answer: ({ query, ignored: [unknown] = [] }) => {
@@ -29,7 +29,7 @@ export const targetsRoute = ({ states, combined, peering, snapshot }: Served): R
       tableState(cache, combined.get(cache.monitored.name)?.isAvailable ?? false);
     const passes = cacheFilter(query, stateOf);
     if (typeof passes === 'string') return textError(400, passes);
-    const problem = peering.quorumProblem();
+    const problem = noVerdictsReason({ peering, groups: others });
     if (problem !== null) return unavailable(problem);
     const [current, caches] = [snapshot(), states.configured];
     const groups = function* () {

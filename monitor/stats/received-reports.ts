@@ -108,10 +108,10 @@ export class ReceivedReports {
   /**
    * Expires the reports of polls before `beforeMs`, whose rates are too old. Returns the newly expired ones.
    */
-  expire(beforeMs: number, delayMsOf: (from: MonitorName) => number): readonly CacheReport[] {
+  expire(beforeMs: number, delayMsOf: (report: CacheReport) => number): readonly CacheReport[] {
     const expired: CacheReport[] = [];
     for (const [cache, held] of this.#held) {
-      if (!held.isReporting || held.polledMs >= beforeMs - delayMsOf(held.from)) continue;
+      if (!held.isReporting || held.polledMs >= beforeMs - delayMsOf(held)) continue;
       const old = { ...held, isReporting: false };
       this.#held.set(cache, old);
       expired.push(old);

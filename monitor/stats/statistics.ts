@@ -182,9 +182,9 @@ export class Statistics {
   /**
    * Stops counting the rates of reports polled before `beforeMs`, on the monotonic clock (D39).
    *
-   * @param delayMsOf returns the extra time for the reports of a monitor, whose transfers may be slow
+   * @param delayMsOf returns the extra time for which a report counts
    */
-  expire(beforeMs: number, nowMs: number, delayMsOf: (from: MonitorName) => number = () => 0): void {
+  expire(beforeMs: number, nowMs: number, delayMsOf: (report: CacheReport) => number = () => 0): void {
     for (const old of this.#received.expire(beforeMs, delayMsOf)) this.#count(old, nowMs);
   }
 

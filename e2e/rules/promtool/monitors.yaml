@@ -9,11 +9,14 @@ tests:
       - { series: 'tm_quorum{cdn="cdn1", instance="tm-1"}', values: "1x5 stale _x20 1x30" }
       - { series: 'tm_ready{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
       - { series: 'tm_quorum{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
-      # They are live, but one is not ready and the other has no quorum: neither serves.
+      # They are live, but one is not ready, one has no quorum and one is cut off: none serves.
       - { series: 'tm_ready{cdn="cdn2", instance="tm-3"}', values: "1x10 0x17 1x30" }
       - { series: 'tm_quorum{cdn="cdn2", instance="tm-3"}', values: "1x60" }
       - { series: 'tm_ready{cdn="cdn2", instance="tm-4"}', values: "1x60" }
       - { series: 'tm_quorum{cdn="cdn2", instance="tm-4"}', values: "1x10 0x50" }
+      - { series: 'tm_ready{cdn="cdn2", instance="tm-6"}', values: "1x60" }
+      - { series: 'tm_quorum{cdn="cdn2", instance="tm-6"}', values: "1x60" }
+      - { series: 'tm_cut_off{cdn="cdn2", instance="tm-6"}', values: "0x10 1x50" }
       # This CDN is healthy all the time.
       - { series: 'tm_ready{cdn="cdn3", instance="tm-5"}', values: "1x60" }
       - { series: 'tm_quorum{cdn="cdn3", instance="tm-5"}', values: "1x60" }
@@ -26,7 +29,7 @@ tests:
             exp_annotations:
               summary: No monitor of CDN cdn1 answers routers.
               description: &down >-
-                Every monitor is gone, not ready, or without its quorum. Routers use the last answer, and still send
+                Every monitor is gone, not ready, cut off, or without its quorum. Routers use the last answer, and still send
                 clients to caches that fail now.
               runbook: &down-page docs/runbooks/TrafficMonitorsDown.md
           - exp_labels: { severity: critical, cdn: cdn2 }
@@ -184,8 +187,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
-              summary: No cache answers tm-1.
-              description: Either all caches of CDN cdn1 are down, or tm-1 is cut off from them. It answers 503 to data routes.
+              summary: Too few caches answer tm-1.
+              description: Either most caches of CDN cdn1 are down, or tm-1 is cut off from them. It answers 503 to routers.
               runbook: docs/runbooks/TrafficMonitorCutOff.md
               web_ui: "#groups"
       - { eval_time: 30m, alertname: TrafficMonitorCutOff, exp_alerts: [] }

@@ -26,6 +26,8 @@ test('the web UI shows how full the CDN is', { skip: missingBrowser ?? false }, 
   const thresholds = { loadavg: '25.0', availableBandwidthInKbps: `>${300 * GBPS}` };
   const groups = await startTwoGroups(t, {
     cdn: { state: { speedMbps: 400_000, kbps: 5 * GBPS }, world: { profile: { thresholds } } },
+    // Otherwise second opinions would measure the caches of the group that is killed.
+    monitorCfg: { group_failover_ms: 0 },
   });
   const { cdn } = groups;
   const [full = '', other = ''] = groups.cachegroupsOf('emea');

@@ -6,7 +6,9 @@ groups:
       - alert: TrafficMonitorsDown
         expr: |
           group by (namespace, cdn) (last_over_time(tm_ready[1d]))
-            unless group by (namespace, cdn) (tm_ready == 1 and on (namespace, instance) tm_quorum == 1)
+            unless group by (namespace, cdn) (
+              tm_ready == 1 and on (namespace, instance) tm_quorum == 1 unless on (namespace, instance) tm_cut_off == 1
+            )
         for: 2m
         labels:
           severity: critical
@@ -14,7 +16,7 @@ groups:
           summary: >-
             No monitor of CDN {{ $labels.cdn }}{{ with $labels.namespace }} in namespace {{ . }}{{ end }} answers routers.
           description: >-
-            Every monitor is gone, not ready, or without its quorum. Routers use the last answer, and still send
+            Every monitor is gone, not ready, cut off, or without its quorum. Routers use the last answer, and still send
             clients to caches that fail now.
           runbook: docs/runbooks/TrafficMonitorsDown.md
 
@@ -83,10 +85,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: No cache answers {{ $labels.instance }}.
+          summary: Too few caches answer {{ $labels.instance }}.
           description: >-
-            Either all caches of CDN {{ $labels.cdn }} are down, or {{ $labels.instance }} is cut off from them. It
-            answers 503 to data routes.
+            Either most caches of CDN {{ $labels.cdn }} are down, or {{ $labels.instance }} is cut off from them. It
+            answers 503 to routers.
           runbook: docs/runbooks/TrafficMonitorCutOff.md
           web_ui: "#groups"
 

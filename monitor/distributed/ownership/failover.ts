@@ -1,8 +1,13 @@
 import type { GroupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
+import type { MonitorSettings } from '../../config/settings.ts';
 
 /** `tick` runs every second. A longer gap means that this process was stopped or its clock was changed. */
 const MAX_PAUSE_MS = 5000;
+
+/** Returns the time after which a stand-in replaces a silent owner, be that a group or a site. */
+export const longestFailoverMs = ({ groupFailoverMs, site }: MonitorSettings): number =>
+  Math.max(groupFailoverMs, site?.failoverMs ?? 0);
 
 /** Finds other groups of which there has been no news for too long. */
 export class UnreachableGroups {

@@ -1,5 +1,6 @@
 import type { MonitorName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
+import type { PolledPeer } from '../../peers/peer-states.ts';
 
 /** This many polls of a member in a row have to fail before others take over its share. */
 const DEAD_AFTER_FAILURES = 3;
@@ -9,6 +10,9 @@ const LIVE_AFTER_ANSWERS = 2;
 
 /** The result of polling a member. `starting` means that it runs but does not know its caches yet. */
 export type MemberPollOutcome = 'answered' | 'starting' | 'failed';
+
+export const outcomeOf = (outcome: PolledPeer<MonitorName>['outcome']): MemberPollOutcome =>
+  outcome.kind === 'answer' ? 'answered' : outcome.isStarting === true ? 'starting' : 'failed';
 
 export interface LivenessTimes {
   /** The time that a starting member gets to poll its caches for the first time. */

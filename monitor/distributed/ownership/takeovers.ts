@@ -117,7 +117,11 @@ export class Takeovers {
       if (neglected.lacksPoller) this.#unpolledMs.set(cachegroup, self.heardMs);
       // Another member of the stand-in may have begun a moment earlier.
       const wasUnpolled = (this.#unpolledMs.get(cachegroup) ?? NEVER) >= heardSinceMs;
-      const isOverdue = wasUnpolled && self.heardMs - sinceMs >= groupFailoverMs;
+      // A silent site has its own failover time.
+      const isSiteSilent = owners.some(
+        (one) => sites?.others.includes(one) && silenceMs(one) > caches.silence.limitMs,
+      );
+      const isOverdue = wasUnpolled && !isSiteSilent && self.heardMs - sinceMs >= groupFailoverMs;
       const absences = owners.map((owner) => this.#absence(owner, cachegroup));
       let cause: Takeover['cause'] | undefined = absences.includes(undefined) ? undefined : absences[0];
       const isAbsent = cause !== undefined;

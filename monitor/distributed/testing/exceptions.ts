@@ -1,6 +1,6 @@
 /** The only cases in which a monitor may differ from the reference. */
 
-import type { DeliveryServiceId } from '../../../common/ids.ts';
+import { cachegroupName, type DeliveryServiceId } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { DsStatistics } from '../../stats/ds-statistics.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
@@ -49,9 +49,11 @@ interface Exception<Subject = Comparison> {
 
 export const EXCEPTIONS: readonly Exception[] = [
   {
-    reason: 'The monitor hears none that can measure the cache, so it keeps the last state.',
+    reason: 'The monitor hears none that can measure the cache, so it keeps the last state, and knows that.',
     applies: (one) =>
-      one.expected.status.startsWith('REPORTED') && !one.heard.some((other) => canMeasure(other, one)),
+      one.expected.status.startsWith('REPORTED') &&
+      !one.heard.some((other) => canMeasure(other, one)) &&
+      !overtrustsLastState(one),
   },
   {
     reason:
@@ -64,13 +66,17 @@ export const EXCEPTIONS: readonly Exception[] = [
     },
   },
   {
-    reason: 'An older poller has missed the end of a maintenance. Its ADMIN_DOWN has no date, so it counts.',
+    reason: 'An older owner has missed the end of a maintenance. Its ADMIN_DOWN has no date, so it counts.',
     applies: ({ cdn, heard, cache, served }) =>
       served.status.startsWith('ADMIN_DOWN') &&
       heard.some(
         (one) =>
           one.mode !== 'distributed' &&
           one.polls(cache.name) &&
+          cdn.document.groups.some(
+            ({ name, cachegroups }) =>
+              name === one.group && cachegroups.includes(cachegroupName(cache.cachegroup)),
+          ) &&
           cdn.snapshotOf(one).statuses.get(cache.name) === 'ADMIN_DOWN',
       ),
   },
@@ -93,8 +99,11 @@ export const EXCEPTIONS: readonly Exception[] = [
       heard.some((one) => one.mode !== 'distributed' && one.polls(cache.name) && !truth.isOpen(one, cache)),
   },
   {
-    reason: 'A flaky cache gives each poll another result.',
-    applies: ({ cache }) => cache.state === 'flaky',
+    reason: 'A flaky cache in service has just failed a poll of one monitor, but not of all.',
+    applies: ({ cdn, cache, expected }) =>
+      cache.state === 'flaky' &&
+      expected.status.startsWith('REPORTED') &&
+      cdn.clock.nowMs - cache.errorMs < 15_000,
   },
   {
     reason:
@@ -112,10 +121,18 @@ export const EXCEPTIONS: readonly Exception[] = [
       ),
   },
   {
-    reason: 'Holds, ejections and the stay of a minimum depend on the moments of earlier polls.',
-    applies: ({ cdn, cache, served, expected }) =>
-      (cache.errorShare > 0 && cdn.rules.protection.maxErrorPercent !== undefined) ||
-      /- held until|share of 5xx|too few did/.test(served.status + expected.status),
+    reason:
+      'For a cache that answers, holds, ejections and the stay of a minimum depend on the moments of earlier polls.',
+    applies: ({ cdn, cache, served, expected }) => {
+      if (isDead(cache) || !expected.status.startsWith('REPORTED')) return false;
+      const texts = served.status + expected.status;
+      const mayBeEjected = cache.errorShare > 0 && cdn.rules.protection.maxErrorPercent !== undefined;
+      return (
+        mayBeEjected ||
+        texts.includes('too few did') ||
+        (cache.wasStrained && /- held until|share of 5xx/.test(texts))
+      );
+    },
   },
   {
     reason: 'With ipv4only, IPv6 is unavailable. With ipv4forboth, it has the state of IPv4.',
@@ -173,6 +190,18 @@ export const SERVICE_EXCEPTIONS: readonly Exception<ServiceComparison>[] = [
     },
   },
 ];
+
+const isDead = ({ state }: SimulatedCache): boolean =>
+  ['silent', 'refusing', 'erroring', 'frozen'].includes(state);
+
+/** Returns true if a monitor serves a dead cache as if it were measured, or should answer 503 instead. */
+function overtrustsLastState({ cdn, truth, monitor, heard, cache, served, isSettled }: Comparison): boolean {
+  if (!isSettled || monitor.mode !== 'distributed' || !served.isAvailable || !isDead(cache)) return false;
+  const isUnknown = ({ name }: SimulatedCache): boolean => monitor.read((mode) => mode.isUnknown(name));
+  const isIsolated = cdn.document.groups.length > 2 && heard.every(({ group }) => group === monitor.group);
+  const unmeasured = cdn.caches.filter((one) => !truth.isOpen(monitor, one) && isUnknown(one));
+  return !isUnknown(cache) || (isIsolated && 2 * unmeasured.length >= cdn.caches.length);
+}
 
 /** Returns the status and the cachegroup that a monitor has for a cache. */
 function recordOf({ monitoring }: SimulatedMonitor, { name }: SimulatedCache): string {

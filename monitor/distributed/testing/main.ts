@@ -21,13 +21,17 @@ const OPTIONS = {
 
 async function printSeeds(kind: Kind, first: number, runs: number, isWhole: boolean): Promise<void> {
   const failed: number[] = [];
+  const totals = new Map<string, number>();
   for (let seed = first; seed < first + runs; seed++) {
-    const { failure, timeline } = await runSeed(kind, seed);
+    const { failure, timeline, counts } = await runSeed(kind, seed);
+    for (const [what, count] of counts) totals.set(what, (totals.get(what) ?? 0) + count);
     if (isWhole) console.log(`${timeline}\n`);
     if (failure === null) continue;
     failed.push(seed);
     console.log(`${failure}\n`);
   }
+  if (kind === 'outages')
+    for (const [what, total] of totals) console.log(`${String(total).padStart(7)}  ${what}`);
   console.log(`${failed.length} of ${runs} seeds fail${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`);
   if (failed.length > 0) process.exitCode = 1;
 }

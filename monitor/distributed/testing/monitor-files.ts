@@ -23,7 +23,7 @@ export function settingsOf(rules: Rules, { name, group, mode }: WorldMonitor): S
   const isDistributed = mode === 'distributed' || mode === 'go';
   const site = {
     site: group,
-    site_failover_ms: rules.groupFailoverMs,
+    site_failover_ms: rules.siteFailoverMs ?? rules.groupFailoverMs,
     site_cert_file: '/etc/site.crt',
     site_key_file: '/etc/site.key',
     site_ca_file: '/etc/site.crt',
@@ -33,6 +33,7 @@ export function settingsOf(rules: Rules, { name, group, mode }: WorldMonitor): S
     static_file_dir: '/ui',
     stat_polling: rules.hasStatPolls,
     cache_polling_protocol: rules.pollingProtocols[group] ?? 'both',
+    peer_optimistic_quorum_min: rules.quorum,
     health_protocol: rules.protocol,
     second_opinion_ms: mode === 'go' ? 0 : rules.secondOpinionMs,
     group_failover_ms: mode === 'go' ? 0 : rules.groupFailoverMs,

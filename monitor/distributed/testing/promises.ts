@@ -7,6 +7,8 @@ import type { SimulatedMonitor } from './simulated-monitor.ts';
 import type { Truth } from './truth.ts';
 
 export const SETTLED_MS = 9000;
+/** The same for a cache whose owner is lost, whatever the failover time. */
+export const LOST_OWNER_MS = 15_000;
 
 type PromiseName = 'healthy' | 'kept' | 'down' | 'status';
 
@@ -87,8 +89,8 @@ export class Promises {
       if (isStarting) this.#fail(name, '', `${name} does not serve after 20 s`);
   }
 
-  /** Returns false if some checks have to wait for the failover time, such as when an owner is lost. */
-  check(hasFailedOver: boolean): boolean {
+  /** Returns false if some checks need more time than has passed since the last fault. */
+  check(passedMs: number): boolean {
     const { alive, caches, snapshots } = this.#cdn;
     const newestDate = Math.max(0, ...[...snapshots.values()].map(({ date }) => date));
     // Each request that a site's balancer gives to a dead monitor delays the news.
@@ -108,8 +110,10 @@ export class Promises {
             ?.some((one) => one.isAlive && one.group === cache.site && heard.includes(one)) ?? false;
         // Bandwidth is an average over several polls.
         const isAveraged = cache.state === 'full' || verdictIsFull(monitor, cache);
+        const isDue =
+          passedMs > LOST_OWNER_MS || (!isAveraged && !isLate && (hasPoller || passedMs === LOST_OWNER_MS));
         if (status !== 'REPORTED') this.#checkStatus(monitor, cache, status);
-        else if ((hasPoller && !isLate && !isAveraged) || hasFailedOver) this.#checkHealth(monitor, cache);
+        else if (isDue) this.#checkHealth(monitor, cache);
         else isComplete = false;
       }
     }

@@ -4,9 +4,9 @@ import { type Random, seededRandom } from '../../../sim/seeded-random.ts';
 import { type Kind, pick, randomCdn } from './random-cdn.ts';
 import { REFERENCE } from './reference.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
-import { FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
+import { DEFAULT_FAILOVER, FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
 import { SERVICE_LIMIT_KBPS } from './simulated-traffic-ops.ts';
-import { Timeline } from './timeline.ts';
+import { plain, Timeline } from './timeline.ts';
 import type { PathState, SimulatedSnapshot } from './world.ts';
 
 const BLOCKED: readonly PathState[] = ['silent', 'silent', 'refused', 'forbidden'];
@@ -42,6 +42,8 @@ export class RandomFaults {
     const cdn = new SimulatedCdn({
       groups,
       ...options,
+      // `mixed` tests what a stand-in measures, so its failover comes within one round.
+      ...(kind !== 'mixed' && seed % 4 > 0 && DEFAULT_FAILOVER),
       seed: ~seed,
       snapshotIntervalMs: SNAPSHOT_INTERVAL_MS,
     });
@@ -71,7 +73,7 @@ export class RandomFaults {
         `${name}: ${plain({ members, ...cachegroups, ...(blocked && { firewalls: blocked }) })}`,
       );
     }
-    this.timeline.add(plain(options));
+    this.timeline.add(plain({ ...options, groupFailoverMs: cdn.rules.groupFailoverMs }));
   }
 
   /** Applies one change. */
@@ -284,6 +286,3 @@ export class RandomFaults {
     this.snapshotDueMs = SNAPSHOT_INTERVAL_MS;
   }
 }
-
-const plain = (values: object): string =>
-  JSON.stringify(values).slice(1, -1).replaceAll('":', ' ').replaceAll('"', '').replaceAll(',', ', ');

@@ -1,10 +1,12 @@
 /** Runs the CDN and the faults of one seed, and checks the monitors. */
 
 import { stackOf } from '../../../common/log.ts';
+import { compareWithLegacy } from './beside-legacy.ts';
 import type { Fail } from './promises.ts';
-import { Promises, SETTLED_MS } from './promises.ts';
+import { LOST_OWNER_MS, Promises, SETTLED_MS } from './promises.ts';
 import type { Kind } from './random-cdn.ts';
 import { RandomFaults } from './random-faults.ts';
+import { RandomOutage } from './random-outage.ts';
 import { Reference, SETTLING_MS } from './reference.ts';
 import { Truth } from './truth.ts';
 
@@ -21,14 +23,16 @@ const ROUNDS = 3;
 
 /** The same kind and seed always give the same result. */
 export async function runSeed(kind: Kind, seed: number): Promise<RunResult> {
-  const faults = new RandomFaults(kind, seed);
+  const faults = kind === 'outages' ? new RandomOutage(seed, 'groups') : new RandomFaults(kind, seed);
   const { cdn, timeline } = faults;
   let failure: string | null = null;
   const fail: Fail = (monitor, cache, text) => {
     failure ??= `npm run simulate -- ${kind} --seed ${seed}\n${timeline.explain(monitor, cache, text)}`;
   };
   cdn.onVerdict = (monitor, cache) => timeline.addVerdict(monitor, cache);
-  const counts = await (kind === 'mixed' ? compare : checkPromises)(faults, fail).catch((error: unknown) => {
+  const check = kind === 'mixed' ? compare : checkPromises;
+  const run = faults instanceof RandomOutage ? compareWithLegacy(faults, seed, fail) : check(faults, fail);
+  const counts = await run.catch((error: unknown) => {
     fail('', '', stackOf(error));
     return new Map<string, number>();
   });
@@ -64,10 +68,11 @@ async function checkPromises(faults: RandomFaults, fail: Fail): Promise<RunResul
       () => promises.changed(),
       (ms) => cdn.run(ms),
     );
-    await cdn.run(SETTLED_MS);
-    if (promises.check(false)) continue;
-    await cdn.run(cdn.rules.groupFailoverMs);
-    promises.check(true);
+    const struckMs = cdn.clock.nowMs;
+    for (const ms of [SETTLED_MS, LOST_OWNER_MS, SETTLED_MS + cdn.rules.groupFailoverMs]) {
+      await cdn.run(struckMs + ms - cdn.clock.nowMs);
+      if (promises.check(ms)) break;
+    }
   }
   return promises.counts;
 }

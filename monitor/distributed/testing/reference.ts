@@ -10,7 +10,7 @@ import {
   type Situation,
 } from './exceptions.ts';
 import type { Fail } from './promises.ts';
-import { askAll } from './router.ts';
+import { askAll, READ_MS } from './router.ts';
 import { SERVICES } from './simulated-cache.ts';
 import { SimulatedMonitor } from './simulated-monitor.ts';
 import type { Truth } from './truth.ts';
@@ -19,9 +19,6 @@ export const REFERENCE = 'reference';
 
 /** The longest reaction: a stall, a failover, and then rates or `health.fall` over both IP families. */
 export const SETTLING_MS = 36_000;
-
-/** Routers read at this interval. */
-const READ_MS = 2000;
 
 interface CrStates {
   readonly caches: Readonly<Record<string, ServedCache>>;

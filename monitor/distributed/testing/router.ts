@@ -33,3 +33,51 @@ export async function askAll(
     return body === undefined ? null : { status: Number(status), body };
   });
 }
+
+export const READ_MS = 2000;
+const CR_CONFIG_MS = 60_000;
+/** A monitor that has not answered by then has missed its turn. */
+const TIMEOUT_MS = 1000;
+
+interface CrConfig {
+  readonly contentServers: Readonly<Record<string, unknown>>;
+  readonly stats: { readonly date: number };
+}
+
+/** Does what Traffic Router does. It reaches every monitor, asks them in turn, and uses only answers with 200. */
+export class Router {
+  readonly #cdn: SimulatedCdn;
+  #crConfig: CrConfig = { contentServers: {}, stats: { date: 0 } };
+  #crConfigDueMs = 0;
+  #states: Readonly<Record<string, { readonly isAvailable: boolean }>> = {};
+  #turn = 0;
+
+  constructor(cdn: SimulatedCdn) {
+    this.#cdn = cdn;
+  }
+
+  /** Returns true if it sends clients to a cache. One that is missing from either document is down. */
+  uses(cache: string): boolean {
+    return cache in this.#crConfig.contentServers && this.#states[cache]?.isAvailable === true;
+  }
+
+  /** Asks the next monitor, and lets `READ_MS` pass. */
+  async read(): Promise<void> {
+    const { monitors, clock } = this.#cdn;
+    const startMs = clock.nowMs;
+    const monitor = monitors[this.#turn++ % monitors.length] as SimulatedMonitor;
+    const get = async (route: string): Promise<string | null> => {
+      const [answer] = await askAll(this.#cdn, [monitor], route, TIMEOUT_MS);
+      return answer?.status === 200 ? answer.body : null;
+    };
+    const states = await get('/publish/CrStates');
+    if (states !== null) this.#states = JSON.parse(states).caches;
+    const config = startMs < this.#crConfigDueMs ? null : await get('/publish/CrConfig');
+    if (config !== null) {
+      const next: CrConfig = JSON.parse(config);
+      if (next.stats.date > this.#crConfig.stats.date) this.#crConfig = next;
+      this.#crConfigDueMs = startMs + CR_CONFIG_MS;
+    }
+    await this.#cdn.run(startMs + READ_MS - clock.nowMs);
+  }
+}

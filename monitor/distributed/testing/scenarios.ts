@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
+import type { SimulatedMonitor } from './simulated-monitor.ts';
 
 /** Starts all monitors, and runs until they serve. */
 export async function started(cdn: SimulatedCdn): Promise<SimulatedCdn> {
@@ -61,4 +62,11 @@ export const GROUPS = {
 
 export function cutOwnersPath(cdn: SimulatedCdn): void {
   cdn.pathOf = ({ group }, { cachegroup }) => (group === 'a' && cachegroup === 'a1' ? 'silent' : 'open');
+}
+
+/** Lets a monitor work for only a moment in every `gapMs`. */
+export function starve(cdn: SimulatedCdn, monitor: SimulatedMonitor, gapMs: number, forMs = Infinity): void {
+  if (forMs <= 0) return;
+  monitor.machine.stalledUntilMs = cdn.clock.nowMs + gapMs - 5;
+  cdn.clock.after(gapMs, () => starve(cdn, monitor, gapMs, forMs - gapMs));
 }

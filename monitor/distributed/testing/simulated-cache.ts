@@ -60,6 +60,8 @@ export class SimulatedCache {
   readonly #world: World;
   readonly #counters = { bytes: 1e12, shownBytes: 1e12, videoBytes: 1e9, responses: 1e6, errors: 0 };
   #countedMs: number;
+  #errorMs = 0;
+  #wasStrained = false;
   #rate = { bytesPerMs: 0, sinceMs: 0 };
 
   constructor(world: World, index: number, place: Pick<SimulatedCache, 'name' | 'cachegroup' | 'site'>) {
@@ -74,6 +76,16 @@ export class SimulatedCache {
   /** The true time at which its bandwidth last changed, or 0. */
   get bandwidthChangedMs(): number {
     return this.#rate.sinceMs;
+  }
+
+  /** The true time of its last 503 to any monitor, or 0. */
+  get errorMs(): number {
+    return this.#errorMs;
+  }
+
+  /** True if it has ever had a fault for which a monitor may hold it. */
+  get wasStrained(): boolean {
+    return this.#wasStrained;
   }
 
   /** Ends all its faults. */
@@ -97,6 +109,7 @@ export class SimulatedCache {
     if (bytesPerMs !== this.#rate.bytesPerMs)
       this.#rate = { bytesPerMs, sinceMs: this.#rate.bytesPerMs && this.#countedMs };
     this.#countedMs = nowMs;
+    this.#wasStrained ||= this.state === 'full' || this.load > 1 || this.hasFailedDisk || this.errorShare > 0;
     counters.bytes += ms * bytesPerMs;
     if (nowMs % REFRESH_MS <= ms) counters.shownBytes = counters.bytes - (nowMs % REFRESH_MS) * bytesPerMs;
     counters.videoBytes += (ms * this.videoKbps) / 8;
@@ -114,6 +127,7 @@ export class SimulatedCache {
       state === 'erroring' ||
       (state === 'flaky' && random() < 0.25) ||
       (isPayload && this.lacksPayload(from, family));
+    if (isError) this.#errorMs = clock.nowMs;
     const bytes = isError ? response(503) : response(200, isPayload ? this.#payload(target) : '');
     const pieces = state === 'trickling' ? TRICKLE_PIECES : 1;
     const firstMs = state === 'slow' ? 0.75 * rules.timeoutMs : 1 + Math.round(10 * random());

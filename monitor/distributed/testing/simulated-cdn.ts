@@ -22,6 +22,7 @@ const RULES: Rules = {
   protocol: 'optimistic',
   secondOpinionMs: 1000,
   groupFailoverMs: 10_000,
+  quorum: 0,
   intervalMs: 3000,
   peerIntervalMs: 3000,
   timeoutMs: 2000,
@@ -39,6 +40,9 @@ const RULES: Rules = {
   modes: {},
   clockErrorMs: 3_600_000,
 };
+
+/** The monitor's own defaults. Scenarios about stand-ins save time with the shorter one of `RULES`. */
+export const DEFAULT_FAILOVER = { groupFailoverMs: 60_000, siteFailoverMs: 15_000 } as const;
 
 /** Protections pass times of day between monitors, so docs/protection.md asks for clocks that agree. */
 const SYNCHRONIZED_ERROR_MS = 500;
@@ -65,6 +69,7 @@ export class SimulatedCdn implements NetworkWorld {
   canConnect: NetworkWorld['canConnect'] = () => true;
   reachesTrafficOps: NetworkWorld['reachesTrafficOps'] = () => true;
   pathOf: NetworkWorld['pathOf'] = () => 'open';
+  congestionMs: NetworkWorld['congestionMs'] = () => 0;
   /** Null saves time in a large CDN. */
   onVerdict: NetworkWorld['onVerdict'] = () => {};
 

@@ -109,7 +109,10 @@ export class SimulatedMonitor implements WorldMonitor {
 
   /** The reason why routers get 503, or null. */
   get refusal(): string | null {
-    return this.machine.read(() => this.monitoring.gateClosedReason());
+    const { monitoring } = this;
+    return this.machine.read(
+      () => monitoring.gateClosedReason() ?? monitoring.distributed?.blindReason ?? null,
+    );
   }
 
   /** True if routers get an answer. */

@@ -21,6 +21,8 @@ export interface NetworkWorld extends MonitorWorld {
   canConnect(from: SimulatedMonitor, to: SimulatedMonitor): boolean;
   reachesTrafficOps(from: SimulatedMonitor): boolean;
   pathOf(from: SimulatedMonitor, to: SimulatedCache, family: Family): PathState;
+  /** Returns how much later than usual the responses of a cache reach a monitor. */
+  congestionMs(from: SimulatedMonitor, to: SimulatedCache): number;
 }
 
 /** A server as one client sees it. */
@@ -92,7 +94,10 @@ export class SimulatedNetwork {
         if (cache.state === 'silent' || cache.silentFamily === family || isHanging) return 'silent';
         return cache.state === 'refusing' ? 'refused' : 'open';
       },
-      accept: plainServer((target, send) => {
+      accept: plainServer((target, sendNow) => {
+        const lateMs = world.congestionMs(from, cache);
+        const send =
+          lateMs === 0 ? sendNow : (bytes: Buffer) => world.clock.after(lateMs, () => sendNow(bytes));
         if (from.mode !== 'reference') this.polls.set(cache.name, (this.polls.get(cache.name) ?? 0) + 1);
         if (path() === 'forbidden') send(response(403));
         else if (cache.answer(target, from, family, send))

@@ -30,10 +30,11 @@ export class Timeline {
     this.#lines.push({ text, about: `${monitor.name} ${cache}` });
   }
 
-  /** Returns the faults, the last verdicts of a monitor and of the reference on one cache, and then the failure. */
+  /** Returns the faults, the last verdicts on a cache, and then the failure. An empty `monitor` stands for all. */
   explain(monitor: string, cache: string, failure: string): string {
-    const wanted = [`${monitor} ${cache}`, `reference ${cache}`];
-    const verdicts = this.#lines.filter(({ about = '' }) => wanted.includes(about)).slice(-MAX_VERDICTS);
+    const isWanted = (about: string): boolean =>
+      about.endsWith(`${monitor} ${cache}`) || about === `reference ${cache}`;
+    const verdicts = this.#lines.filter(({ about = '' }) => isWanted(about)).slice(-MAX_VERDICTS);
     const lines = this.#lines.filter((line) => line.about === undefined || verdicts.includes(line));
     return [...lines.map(({ text }) => text), this.#dated(`WRONG: ${failure}`)].join('\n');
   }
@@ -47,3 +48,7 @@ export class Timeline {
     return `${((this.#clock.nowMs - START_MS) / 1000).toFixed(2).padStart(7)} s  ${text.replace(POLL_URLS, '')}`;
   }
 }
+
+/** Formats settings for a line of the timeline. */
+export const plain = (values: object): string =>
+  JSON.stringify(values).slice(1, -1).replaceAll('":', ' ').replaceAll('"', '').replaceAll(',', ', ');

@@ -9,6 +9,10 @@ import type { SimulatedClock } from './machine/clock.ts';
 
 /** The settings of a CDN, in Traffic Ops and in the monitors' files. */
 export interface Rules extends VerdictRules {
+  /** The default is `groupFailoverMs`. */
+  readonly siteFailoverMs?: number;
+  /** The value of `peer_optimistic_quorum_min`. */
+  readonly quorum: number;
   readonly timeoutMs: number;
   readonly snapshotIntervalMs: number;
   readonly families: readonly Family[];

@@ -9,6 +9,7 @@ import { isPolledLocally } from '../../health/cache-state.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { PollReview, Response } from '../../pipeline/poll-review.ts';
 import { PathTime } from '../../poll/path-time.ts';
+import { Blindness } from './blindness.ts';
 import { cacheReach, showsReach } from './cache-reach.ts';
 import { CheckRequests } from './check-requests.ts';
 import { Checker } from './checker.ts';
@@ -41,6 +42,7 @@ const MAX_CHECKS = 400;
 export class CdnVerdicts implements PollReview {
   readonly statuses = new NewestStatuses();
   readonly network = new OwnNetwork((beganByMs) => this.#caches.awaitsChecks(beganByMs));
+  readonly blindness = new Blindness(this.network, () => this.knowledge);
   readonly #observers = new Observers();
   readonly sites = new OtherSites(this.#observers, this.network);
   readonly #options: CdnVerdictsOptions;
@@ -80,13 +82,14 @@ export class CdnVerdicts implements PollReview {
     this.reports = new ReportExchange({
       ...{ ...options, network, statuses: this.statuses, sites: this.sites, requests: this.#requests },
       config: () => this.#config,
+      isUnsure: () => this.#own.isUnsure,
       knowledge: (nowMs) => {
         this.#updateSelf(nowMs);
         return this.knowledge;
       },
     });
     this.older = new OlderMonitors({
-      ...{ self, observers, caches, opinions, now, wallNow },
+      ...{ self, observers, caches, ownersOf, opinions, now, wallNow },
       canCheck: () => this.#config?.usesNetwork === true,
       onChange: notifyPeers,
     });
@@ -100,6 +103,7 @@ export class CdnVerdicts implements PollReview {
     );
     this.#own = new OwnPolls({
       ...{ self, observers, network, now, intervalMs, stretch: options.stretch },
+      blindness: this.blindness,
       testNetwork: (address) => {
         this.#probes.testNetwork(address);
         pollMonitors();
@@ -122,7 +126,7 @@ export class CdnVerdicts implements PollReview {
       pathTo: (cache) => this.pathTo(cache),
       config: () => this.#config,
       isCurrent: (address) => this.#addressOf(address.cache.name, address.family) === address,
-      onResponse: (address, poll, isUsable) => this.#recordResponse(address, poll, isUsable, now()),
+      onResponse: (address, poll, isUsable) => this.#recordResponse(address, poll, isUsable),
     });
     this.#checks = new Checks({
       maxRunning: () => Math.floor(MAX_CHECKS / options.stretch()),
@@ -171,13 +175,14 @@ export class CdnVerdicts implements PollReview {
   }
 
   polled(poll: ParsedPoll, response: Response): void {
-    const { family, outcome, durationMs } = poll;
+    const { family, outcome, durationMs, monotonicMs: endMs } = poll;
     const address = this.#addressOf(poll.cache, family);
     if (address === undefined || this.#config === null) return;
-    this.#recordResponse(address, { response, durationMs }, outcome.kind === 'sample', poll.monotonicMs);
+    this.#recordResponse(address, { response, durationMs, endMs }, outcome.kind === 'sample');
     address.isReached ||= showsReach(address.cache.state.monitored, poll);
     const result = scheduledResult(address, poll, this.#config);
-    if (result !== null) this.#own.record(address, { ...result, isScheduled: true, response, durationMs });
+    if (result !== null)
+      this.#own.record(address, { ...result, isScheduled: true, response, durationMs, endMs });
     else if (outcome.kind === 'sample' && poll.poller === 'health') this.#own.forgetFailures(address);
     this.#own.release(address.cache);
   }
@@ -194,6 +199,7 @@ export class CdnVerdicts implements PollReview {
     const isSlowTick = nowMs - this.#slowTickedMs >= SLOW_TICK_MS;
     this.#updateSelf(nowMs);
     this.#caches.deputies.reset();
+    this.blindness.reset();
     this.#retractPolls();
     this.#own.tick(this.#caches.doubts, nowMs);
     const paths = this.#observers.takeChanges(nowMs);
@@ -204,6 +210,7 @@ export class CdnVerdicts implements PollReview {
       this.sites.tick(this.#self);
       this.#reportUnpollable(config, nowMs);
       if (config.usesNetwork) this.#probes.tick(nowMs);
+      if (config.usesNetwork) this.blindness.review(config, nowMs);
     }
     if (config.usesNetwork) this.#runChecks(config, isSlowTick, nowMs);
   }
@@ -278,10 +285,10 @@ export class CdnVerdicts implements PollReview {
 
   #recordResponse(
     { cache, path }: Address,
-    poll: Pick<OwnPoll, 'response' | 'durationMs'>,
+    poll: Pick<OwnPoll, 'response' | 'durationMs' | 'endMs'>,
     isUsable: boolean,
-    endMs: number,
   ): void {
+    const { endMs } = poll;
     this.network.cachePolled(cache.cachegroup, poll, isUsable, endMs, this.#options.now());
     if (isUsable) this.#observers.mergePath(this.#self, path, { answeredMs: endMs });
   }
@@ -305,7 +312,7 @@ export class CdnVerdicts implements PollReview {
       if (phase !== 'unpollable' || verdict === null || address === undefined) continue;
       if (nowMs - (address.own?.atMs ?? NEVER) < intervalMs) continue;
       const poll = { isScheduled: true, response: 'unsent', durationMs: 0, lastPollMs: null } as const;
-      this.#own.record(address, { ...poll, result: 'unhealthy', verdict });
+      this.#own.record(address, { ...poll, endMs: nowMs, result: 'unhealthy', verdict });
     }
   }
 

@@ -90,7 +90,9 @@ export class CheckRequests {
         isUrgent &&
         own?.isScheduled === true &&
         Math.max(checksSinceMs, doubtMs ?? NEVER) >= Math.floor(toldMs);
-      if (!needsChecks || !(isDeaf || isOwnNews)) continue;
+      // A deputy that has missed this monitor's failure would not send its next answer early.
+      const needsRenewal = isUrgent && own?.result === 'failed' && address.decision.row === 'other';
+      if (!needsChecks || !(isDeaf || isOwnNews || needsRenewal)) continue;
       const isDeputy = this.#caches.deputies.of(address).some(({ group }) => groups.includes(group));
       if (!isDeputy && (sampled.has(path) || silentSinceMs(address) === null)) continue;
       sampled.add(path);

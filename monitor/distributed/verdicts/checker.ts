@@ -10,7 +10,7 @@ import type { PollEvaluation } from '../../health/verdict.ts';
 import { checkPoll, DOWN } from '../../health/verdict.ts';
 import type { PollReview } from '../../pipeline/poll-review.ts';
 import type { Observation } from './observation.ts';
-import { isAnswer } from './observation.ts';
+import { isAnswer, isSlow } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { OwnPolls } from './own-polls.ts';
 import { checkResult } from './poll-results.ts';
@@ -77,7 +77,13 @@ export class Checker {
     const isKnownDead = address.decision.row === 'down' && address.own?.isConfirmed === true;
     if (problem === undefined)
       sendPoll({ cache: cache.name, family, isProbe: false, isKnownDead, onRetry }, record);
-    else record({ evaluation: { kind: 'error', reason: problem }, response: 'unsent', durationMs: 0 });
+    else
+      record({
+        evaluation: { kind: 'error', reason: problem },
+        response: 'unsent',
+        durationMs: 0,
+        endMs: now(),
+      });
   }
 
   /** Applies the limits on time as a scheduled poll from far away does. */
@@ -90,9 +96,10 @@ export class Checker {
       isScheduled && findingsOf(verdict.cause).isTooSlow === true;
     if (durationMs > limitMs && observations.some(isTooSlow))
       return { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` };
-    // One slow answer may only have lost a packet.
+    // One slow answer may only have lost a packet, unless it confirms that of another monitor.
     const queryTimeMs = Math.min(evaluation.queryTimeMs, this.#queryTimesMs.get(address) ?? 0);
     this.#queryTimesMs.set(address, evaluation.queryTimeMs);
+    if (!isAnswering(address) && observations.some(isSlow)) return evaluation;
     return isUpOver(cache.state.decided ?? DOWN, family) ? { ...evaluation, queryTimeMs } : evaluation;
   }
 

@@ -27,7 +27,7 @@ export interface DeputiesOptions {
   readonly observers: Observers;
   readonly cachesOf: (cachegroup: CachegroupName) => readonly ObservedCache[];
   /** Returns the monitors that this one hears, including itself. */
-  readonly heard: (cache: ObservedCache) => readonly Observer[];
+  readonly heard: () => readonly Observer[];
   readonly isOwner: (monitor: Observer, cache: ObservedCache) => boolean;
   readonly placeOf: (monitor: Observer) => Place;
 }
@@ -86,7 +86,7 @@ export class Deputies {
     const { cache, path } = address;
     const { observers, heard, isOwner, placeOf } = this.#options;
     const silentMs = this.firstSilenceMs(address) ?? Number.POSITIVE_INFINITY;
-    const monitors = heard(cache).filter(({ isOlder }) => !isOlder);
+    const monitors = heard().filter(({ isOlder }) => !isOlder);
     const ranked = monitors.map((monitor) => {
       const place = placeOf(monitor);
       const { probeMs = 0 } = monitor.paths.get(path) ?? {};

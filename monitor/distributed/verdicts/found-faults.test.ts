@@ -37,6 +37,8 @@ testSeeds(
     60213,
     // An older owner that missed the end of a maintenance keeps the cache ADMIN_DOWN; `exceptions.ts` allows that.
     1742190759,
+    // The old ADMIN_DOWN of a legacy monitor decides an IP family that the owner does not poll.
+    910011,
   ],
 );
 
@@ -44,9 +46,11 @@ testSeeds(
   'groups',
   [
     // A cache with two IP families dies with its group, and is found late.
-    1041, 60097,
+    1041, 50188, 60097,
     // A group that is cut off becomes the stand-in for a dead site.
     1742191127,
+    // The failed check of a monitor behind a firewall outdates another's answer.
+    920008,
   ],
 );
 
@@ -60,12 +64,24 @@ testSeeds(
   ],
 );
 
+testSeeds(
+  'outages',
+  [
+    // A restarting older owner is taken for silent.
+    93,
+    // All probes of a cachegroup go to its one cache with a firewall.
+    98,
+    // A last state that is a failure makes a later 403 count.
+    147,
+    // A cut-off site with most of the caches keeps answering.
+    257,
+  ],
+);
+
 /** The monitor still has these faults. Each seed must fail in this way; once it passes, it belongs above. */
 const OPEN_FAULTS = [
   // With stats_over_http and health.fall 3, a restarted legacy monitor needs about 10 s to see a bandwidth overload.
   ['mixed', 70136, /WRONG: a-0 has a1-0 up over ipv4: .*maximum bandwidth exceeded/],
-  // A cache with two IP families dies with its group, and is down over both only after the promised 19 s.
-  ['groups', 50188, /WRONG: b-0 breaks the promise "down": a1-0 /],
 ] as const;
 
 for (const [kind, seed, expected] of OPEN_FAULTS) {

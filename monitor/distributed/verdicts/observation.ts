@@ -52,7 +52,7 @@ export interface Observation {
   readonly pollsBoth?: boolean | undefined;
   /** True if the observer's own network worked while the poll failed. */
   readonly isConfirmed: boolean;
-  /** The end of the poll. */
+  /** The start of the poll plus its duration, without any time in which its monitor was paused. */
   readonly atMs: number;
   /** The start of the bad news: failures, an unhealthy cache, or a later poll that is overdue. Otherwise null. */
   readonly sinceMs: number | null;
@@ -73,6 +73,10 @@ export const isAnswer = ({ result }: Observation): boolean => result !== 'failed
 /** Returns true for a failed poll whose service URL has passed. */
 export const isServing = ({ result, verdict }: Observation): boolean =>
   result === 'failed' && isUnmeasured(verdict.cause);
+
+/** Returns true for an answer whose only fault is its `queryTime`, which may be that of the path. */
+export const isSlow = ({ result, verdict }: Observation): boolean =>
+  result === 'unhealthy' && findingsOf(verdict.cause).isOnlySlow === true;
 
 /** Returns true if a healthy answer cannot tell whether an earlier finding still holds. */
 export function isBlindTo({ result, isScheduled, lacks }: Observation, finding: Observation | null): boolean {

@@ -6,7 +6,7 @@ import { isSameMachine } from '../../health/monitored-cache.ts';
 import { levelOver } from '../../health/overload.ts';
 import { sameVerdict } from '../../health/verdict.ts';
 import type { Observer } from './observation.ts';
-import { isAnswer, isBlindTo, isServing, NEVER, type Observation } from './observation.ts';
+import { isAnswer, isBlindTo, isServing, isSlow, NEVER, type Observation } from './observation.ts';
 import { pathKey } from './observers.ts';
 import type { Decision } from './rule.ts';
 import { TIME_TOLERANCE_MS } from './rule.ts';
@@ -47,6 +47,8 @@ export class Address {
   last: Observation | null = null;
   /** The time of the last answer that any monitor got, except for older monitors, which repeat old verdicts. */
   answeredMs = NEVER;
+  /** The groups that it has ever answered. */
+  answeredGroups: readonly GroupName[] = [];
   /** The start of the wait for other monitors' polls, or null if nothing is in doubt. */
   doubtMs: number | null = null;
   /** The end of that wait. */
@@ -57,8 +59,8 @@ export class Address {
   checksSinceMs = NEVER;
   /** The time of the latest check by any monitor, or the last time at which probes stood in for checks. */
   checkedMs = NEVER;
-  /** The last time that it had a poller, and whether it has had one under its current status. */
-  reportedMs: number;
+  /** The time since which a first report under its current status is expected, and whether one has arrived. */
+  expectedMs: number;
   wasReported = false;
   /** The time at which the rule must be applied again, even without news. */
   reviewMs = NEVER;
@@ -85,7 +87,7 @@ export class Address {
   constructor(cache: ObservedCache, family: Family, nowMs: number) {
     this.cache = cache;
     this.family = family;
-    this.reportedMs = nowMs;
+    this.expectedMs = nowMs;
     this.path = pathKey(family, cache.cachegroup);
     this.#monitored = cache.state.monitored;
   }
@@ -99,7 +101,7 @@ export class Address {
     }
     if (monitored.status !== this.#monitored.status) {
       this.wasReported = false;
-      this.reportedMs = nowMs;
+      this.expectedMs = nowMs;
     }
     this.cache = cache;
     this.#monitored = monitored;
@@ -107,12 +109,11 @@ export class Address {
   }
 
   /** Forgets the state, because no monitor polls over this family. */
-  clear(nowMs: number): void {
+  clear(): void {
     this.decision = NO_STATE;
     this.last = null;
     this.lostPaths = NONE;
     this.needsChecks = false;
-    this.reportedMs = nowMs;
     this.wasReported = true;
     this.endDoubt();
   }
@@ -206,9 +207,10 @@ export class Address {
   add(next: Observation, own: GroupName, nowMs: number): boolean {
     const index = this.observations.findIndex(({ observer }) => observer === next.observer);
     const known = this.observations[index];
-    if (known !== undefined && !isNewer(next, known)) return false;
+    if (known === undefined ? this.#isOutdated(next) : !isNewer(next, known)) return false;
+    // Repeated failures of a cache that is down must not crowd out the news of others.
     const isChange =
-      nowMs < this.deadlineMs ||
+      (isAnswer(next) ? nowMs < this.deadlineMs : this.isWaiting(nowMs)) ||
       (known === undefined
         ? next.observer.group === own || !isRoutine(next)
         : differs(next, known) || this.#hasOtherLevel(next, known));
@@ -216,11 +218,19 @@ export class Address {
     this.observations =
       known === undefined ? [...this.observations, next] : this.observations.with(index, next);
     if (isAnswer(next) && !next.observer.isOlder) this.answeredMs = Math.max(this.answeredMs, next.atMs);
+    if (isAnswer(next) && !this.answeredGroups.includes(next.observer.group))
+      this.answeredGroups = this.answeredGroups.concat(next.observer.group);
     if (isRoutine(next)) this.#measuredMs = Math.max(this.#measuredMs, next.atMs);
     if (!next.isScheduled) this.checkedMs = Math.max(this.checkedMs, next.atMs);
     if (isChange) this.changedMs = nowMs;
     if (isChange && (known !== undefined || !isRoutine(next) || this.doubtMs !== null)) this.eventMs = nowMs;
     return isChange;
+  }
+
+  /** A monitor that returns from a pause still reports the answers from before the cache went down. */
+  #isOutdated({ result, atMs }: Observation): boolean {
+    const { row, by } = this.decision;
+    return result === 'healthy' && row === 'down' && atMs + TIME_TOLERANCE_MS < (by?.sinceMs ?? NEVER);
   }
 
   /** Returns true if only one of two unhealthy results is an overload, which a minimum may keep. */
@@ -243,6 +253,7 @@ export const isRoutine = ({ result, isScheduled, sinceMs, lacks }: Observation):
 const differs = (a: Observation, b: Observation): boolean =>
   a.result !== b.result ||
   isServing(a) !== isServing(b) ||
+  isSlow(a) !== isSlow(b) ||
   a.isConfirmed !== b.isConfirmed ||
   a.isScheduled !== b.isScheduled ||
   a.lacks?.length !== b.lacks?.length ||

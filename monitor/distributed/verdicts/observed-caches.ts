@@ -4,49 +4,23 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
-import {
-  Deputies,
-  type DeputiesOptions,
-  haveMostChecksFailed,
-  isFailingOn,
-  isSettledFor,
-  silentSinceMs,
-} from './deputies.ts';
+import { DeadCachegroups } from './dead-cachegroups.ts';
+import { type Deputies, isSettledFor } from './deputies.ts';
 import { decidingParts, hasPoller, isUnpolled } from './families.ts';
 import { Layout } from './layout.ts';
 import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
 import { Address, type CachePolling, isRoutine, type ObservedCache } from './observed-cache.ts';
-import type { Observers } from './observers.ts';
 import { type PublishOptions, publish } from './publish.ts';
 import { type AddressVerdict, addressVerdict } from './published-verdict.ts';
-import { decide, type Facts, isOvertaken } from './rule.ts';
-import {
-  freshMs,
-  MAX_WAIT_MS,
-  newsMs,
-  POLLS_TO_MEASURE_LOAD,
-  patienceMs,
-  usesSecondOpinions,
-  type VerdictRules,
-  waitMs,
-} from './timing.ts';
+import { decide, type Facts } from './rule.ts';
+import { Silence } from './silence.ts';
+import { freshMs, newsMs, POLLS_TO_MEASURE_LOAD, usesSecondOpinions, type VerdictRules } from './timing.ts';
+import { Waits, type WaitsOptions } from './waits.ts';
 
-export interface ObservedCachesOptions extends PublishOptions, Pick<DeputiesOptions, 'placeOf'> {
+export interface ObservedCachesOptions extends PublishOptions, WaitsOptions {
   readonly states: Pick<CacheStates, 'sorted' | 'receive' | 'adoptHoldsOf'>;
   readonly minimums: Pick<CombinedStates, 'inBatch'>;
-  readonly observers: Observers;
-  readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
-  readonly roundTripMs: () => number;
-  /** Returns true if a group of older monitors can be asked to poll a cache. */
-  readonly givesOpinions: (group: GroupName) => boolean;
-  /** Returns how much longer than usual the news of other groups takes. */
-  readonly newsDelayMs: () => number;
-  /** As in `EventLoopStalls`. */
-  readonly stretch: () => number;
 }
-
-/** A wait is prolonged in steps of this length, so that it ends soon after its reason. */
-const WAIT_STEP_MS = 500;
 
 /** Holds the observations of all caches, applies the rule to them, and gives the results to `CacheStates`. */
 export class ObservedCaches {
@@ -56,8 +30,11 @@ export class ObservedCaches {
   readonly notable = new Set<ObservedCache>();
   readonly unpollable: ObservedCache[] = [];
   readonly deputies: Deputies;
+  readonly silence: Silence;
   layout = new Layout([]);
   readonly #options: ObservedCachesOptions;
+  readonly #waits: Waits;
+  readonly #dead: DeadCachegroups;
   #rules: VerdictRules | null = null;
   /** No address needs a review before this time. */
   #firstReviewMs = NEVER;
@@ -66,12 +43,10 @@ export class ObservedCaches {
 
   constructor(options: ObservedCachesOptions) {
     this.#options = options;
-    this.deputies = new Deputies({
-      ...options,
-      cachesOf: (cachegroup) => this.#byCachegroup.get(cachegroup) ?? [],
-      heard: (cache) => this.#heard(cache),
-      isOwner: ({ group }, { cachegroup }) => options.ownersOf(cachegroup).includes(group),
-    });
+    this.silence = new Silence(options.observers);
+    this.#dead = new DeadCachegroups(options.observers);
+    this.#waits = new Waits(options, this.silence, (cachegroup) => this.#byCachegroup.get(cachegroup) ?? []);
+    this.deputies = this.#waits.deputies;
   }
 
   /** Follows the caches of `CacheStates`. Those that remain keep their observations. */
@@ -126,6 +101,16 @@ export class ObservedCaches {
     return addresses.some(({ decision: { by } }) => by !== null && isAnswer(by));
   }
 
+  /** Returns true if checks have found a cache dead, and no poller is left to say that its traffic has ended. */
+  hasDiedUnpolled(name: CacheName): boolean {
+    const addresses = this.#caches.get(name)?.addresses ?? [];
+    return (
+      addresses.some(({ decision }) => decision.row === 'down') &&
+      !addresses.some(hasPoller) &&
+      !this.restsOnAnswer(name)
+    );
+  }
+
   /** Returns true if this monitor keeps failing to poll any cache that answers another. */
   hasLostOwnPath(): boolean {
     for (const { addresses } of this.#caches.values())
@@ -159,9 +144,13 @@ export class ObservedCaches {
 
   /** Reviews the waits that have ended or have news of their paths, and with `all` also expired observations. */
   reviewDue(all: boolean, changedPaths: { has(path: string): boolean }, nowMs: number): void {
-    const due = new Set<ObservedCache>();
-    for (const { cache, reviewMs, deadlineMs, path } of this.doubts)
-      if (reviewMs <= nowMs || (nowMs < deadlineMs && changedPaths.has(path))) due.add(cache);
+    const due = new Set(this.#ofSilentMonitors(nowMs));
+    const deadPaths = this.#dead.takeChanges();
+    for (const address of this.doubts) {
+      const { cache, reviewMs, path } = address;
+      const hasNews = deadPaths.has(path) || (address.isWaiting(nowMs) && changedPaths.has(path));
+      if (reviewMs <= nowMs || hasNews) due.add(cache);
+    }
     if (all && nowMs >= this.#firstReviewMs) {
       this.#firstReviewMs = Number.POSITIVE_INFINITY;
       for (const cache of this.#caches.values())
@@ -172,12 +161,23 @@ export class ObservedCaches {
     if (due.size > 0) this.review(due, nowMs);
   }
 
+  /** Returns the caches with polls of the monitors that have just fallen silent. */
+  #ofSilentMonitors(nowMs: number): readonly ObservedCache[] {
+    const { roundTripMs, stretch } = this.#options;
+    const silent =
+      this.#rules === null ? [] : this.silence.tick(this.#rules, roundTripMs(), stretch(), nowMs);
+    const isTheirs = ({ observations }: Address): boolean =>
+      observations.some(({ observer }) => silent.includes(observer));
+    return silent.length === 0 ? [] : [...this.all].filter(({ addresses }) => addresses.some(isTheirs));
+  }
+
   #review(cache: ObservedCache, rules: VerdictRules, nowMs: number): void {
     for (const address of cache.addresses) this.#expire(address, rules, nowMs);
     const parts: AddressVerdict[] = [];
     for (const address of cache.addresses) {
       if (isUnpolled(address)) {
-        this.#clear(address, nowMs);
+        address.clear();
+        this.doubts.delete(address);
         continue;
       }
       this.#decide(address, rules, nowMs);
@@ -186,7 +186,8 @@ export class ObservedCaches {
       parts.push(part);
       // An older owner may only have lost its path, so its last finding stays until the checks have had their time.
       const keepsFinding = address.last?.result === 'unhealthy' && address.isWaiting(nowMs);
-      if (address.decision.row === 'down' && !keepsFinding)
+      const hasOwnFailure = address.decision.row === 'down' && address.observations.includes(part.by);
+      if (hasOwnFailure && !keepsFinding)
         address.keepLastState({ ...part.by, result: 'unhealthy', verdict: part.verdict });
     }
     publish(this.#options, cache, decidingParts(parts), nowMs);
@@ -203,7 +204,7 @@ export class ObservedCaches {
 
   /** Prolongs the waits that had not ended at `fromMs`. */
   extendWaits(fromMs: number, byMs: number): void {
-    for (const address of this.doubts) if (address.deadlineMs > fromMs) address.deadlineMs += byMs;
+    for (const address of this.doubts) if (address.isWaiting(fromMs)) address.deadlineMs += byMs;
   }
 
   #follow(
@@ -244,24 +245,21 @@ export class ObservedCaches {
   #expire(address: Address, rules: VerdictRules, nowMs: number): void {
     const { addresses, timeoutMs } = address.cache;
     const maxAgeMs = freshMs(rules, addresses.length, timeoutMs, this.#options.stretch());
-    const isFresh = ({ atMs }: Observation): boolean => nowMs - atMs < maxAgeMs;
+    const isFresh = ({ atMs, observer }: Observation): boolean =>
+      nowMs - atMs < maxAgeMs && (rules.groupFailoverMs === 0 || !this.silence.has(observer));
     if (!address.observations.every(isFresh)) address.observations = address.observations.filter(isFresh);
     address.reviewMs = Number.POSITIVE_INFINITY;
     const usualMs = freshMs(rules, addresses.length, timeoutMs, 1);
     for (const { atMs } of address.observations) address.reviewAt(atMs + usualMs, atMs + maxAgeMs, nowMs);
   }
 
-  #clear(address: Address, nowMs: number): void {
-    address.clear(nowMs);
-    this.doubts.delete(address);
-  }
-
   #decide(address: Address, rules: VerdictRules, nowMs: number): void {
     let facts = this.#factsOf(address, rules, nowMs);
-    this.#updateDoubt(address, facts, rules, nowMs);
+    this.#waits.update(address, facts, rules, nowMs);
     if (facts.isOverdue !== address.isOverdue(nowMs)) facts = { ...facts, isOverdue: !facts.isOverdue };
     address.decision = decide(facts);
     const { row, by } = address.decision;
+    if (by !== null && row === 'down' && address.last?.result === 'healthy') this.#dead.add(address, by);
     if (by !== null && row !== 'no-state' && isAnswer(by)) address.keepLastState(by);
     else if (row === 'status' && by?.isConfirmed && facts.isWitness(by.observer))
       address.endLastState(by.atMs);
@@ -269,90 +267,6 @@ export class ObservedCaches {
     address.findLostPaths(address.cache.addresses.length * rules.intervalMs + rules.peerIntervalMs);
     if (address.doubtMs !== null || address.needsChecks) this.doubts.add(address);
     else this.doubts.delete(address);
-  }
-
-  /** Starts or ends the wait for other monitors, and decides whether they have to check the cache. */
-  #updateDoubt(address: Address, facts: Facts, rules: VerdictRules, nowMs: number): void {
-    const { observers, ownersOf, stretch } = this.#options;
-    const { observations, status } = facts;
-    const standing = observations.filter((one) => isAnswer(one) && !isOvertaken(one, facts));
-    // A check cannot see an overload, so it must not keep the old answer of a dead monitor in force.
-    const hasScheduled = standing.some(
-      ({ isScheduled, observer }) => isScheduled && (!observer.isOlder || facts.isOwner(observer)),
-    );
-    const isHealthy = (one: Observation): boolean =>
-      one.result === 'healthy' && (one.isScheduled || !hasScheduled);
-    const isInDoubt =
-      status === 'REPORTED' &&
-      !standing.some(isHealthy) &&
-      (standing.length === 0 ? observations.length > 0 : observations.some(isHealthy));
-    const { row, by } = address.decision;
-    // Prolonging a wait that has ended would bring the overtaken answer back.
-    const isDecided = row === 'down' || (standing.length > 0 && by?.result === 'unhealthy');
-    if (!isInDoubt) address.endDoubt();
-    else if (address.doubtMs === null) address.startDoubt(this.#waitMs(address, rules), nowMs);
-    else if (!isDecided) this.#adjustWait(address, address.doubtMs, rules, nowMs);
-    if (nowMs < address.deadlineMs) address.reviewMs = Math.min(address.reviewMs, address.deadlineMs);
-
-    const isPolled = hasPoller(address);
-    if (isPolled) address.wasReported = true;
-    if (isPolled) address.reportedMs = nowMs;
-    for (const owner of address.wasReported ? [] : ownersOf(address.cache.cachegroup))
-      address.reportedMs = Math.max(address.reportedMs, observers.startingMs(owner));
-    const checkMs = address.reportedMs + patienceMs(rules, address.wasReported, stretch());
-    if (!isPolled && nowMs < checkMs)
-      address.reviewAt(address.reportedMs + patienceMs(rules, address.wasReported, 1), checkMs, nowMs);
-    if (!address.needsChecks) address.checksSinceMs = nowMs;
-    address.needsChecks =
-      status === 'REPORTED' && (isPolled ? facts.usesSecondOpinions && !hasScheduled : nowMs >= checkMs);
-  }
-
-  #waitMs({ cache, path }: Address, rules: VerdictRules, delayMs = this.#options.newsDelayMs()): number {
-    const probeMs = Math.max(0, ...this.#heard(cache).map(({ paths }) => paths.get(path)?.probeMs ?? 0));
-    return waitMs(rules, cache.timeoutMs, this.#options.roundTripMs() + delayMs, probeMs);
-  }
-
-  /**
-   * Prolongs a wait while news is slow, or a deputy that reaches the cachegroup may not have got to its check yet.
-   * The last deputy gets only the usual time, or one busy monitor would delay every verdict.
-   */
-  #adjustWait(address: Address, sinceMs: number, rules: VerdictRules, nowMs: number): void {
-    const { observations, path, deadlineMs } = address;
-    if (haveMostChecksFailed(address)) {
-      address.deadlineMs = Math.min(deadlineMs, sinceMs + this.#waitMs(address, rules, 0));
-      return;
-    }
-    if (nowMs < deadlineMs) return;
-    const pending = this.deputies
-      .of(address)
-      .filter((one) => !isFailingOn(one, path) && !observations.some(({ observer }) => observer === one));
-    const busyMs = Math.max(
-      this.#options.newsDelayMs() > 0 ? sinceMs : NEVER,
-      ...pending.map((one) => one.busyMs),
-    );
-    const untilMs = Math.min(busyMs + this.#waitMs(address, rules), sinceMs + MAX_WAIT_MS);
-    if (untilMs > nowMs) address.deadlineMs = Math.min(untilMs, nowMs + WAIT_STEP_MS);
-  }
-
-  /** Returns the monitors that this one hears, including itself, and the older groups that give opinions. */
-  #heard({ timeoutMs }: ObservedCache): readonly Observer[] {
-    const { observers, self, givesOpinions, stretch } = this.#options;
-    return observers
-      .heardSince(this.#rules === null ? 0 : self().heardMs - freshMs(this.#rules, 0, timeoutMs, stretch()))
-      .filter(({ isOlder, name, group }) => !isOlder || (name === '' && givesOpinions(group)));
-  }
-
-  #awaited(address: Address): readonly Observer[] {
-    const [deputies, candidates] = [this.deputies.of(address), this.deputies.candidates(address)];
-    const isSilent = silentSinceMs(address) !== null;
-    return this.#heard(address.cache).filter((one) => {
-      if (!candidates.includes(one)) return true;
-      if (!isSilent) return deputies.includes(one);
-      // A busy deputy lets its probe stand for the whole cachegroup.
-      return (
-        !isFailingOn(one, address.path) || (deputies.includes(one) && one.busyMs < (address.doubtMs ?? 0))
-      );
-    });
   }
 
   #factsOf(address: Address, rules: VerdictRules, nowMs: number): Facts {
@@ -366,10 +280,13 @@ export class ObservedCaches {
       last,
       answeredMs,
       overloadsSinceMs: nowMs - POLLS_TO_MEASURE_LOAD * rules.intervalMs,
-      renewedMs: nowMs - freshMs(rules, cache.addresses.length, cache.timeoutMs, 1) + rules.peerIntervalMs,
       protocol: rules.protocol,
       usesSecondOpinions: asks,
       isOverdue: address.isOverdue(nowMs),
+      cachegroupFailure: this.#dead.failureFor(address, nowMs),
+      hasAnswered: (group) =>
+        address.answeredGroups.includes(group) ||
+        (last?.result === 'healthy' && last.observer.group === group),
       isOwner,
       isWitness: (one) => {
         // Its answers are from another cachegroup, so it has moved before this monitor got its first snapshot.
@@ -380,7 +297,7 @@ export class ObservedCaches {
           return isOwner(one) && !cache.addresses.some(({ path }) => observers.hasLost(one, path));
         return asks ? observers.isWitness(one, address.path) : observers.hasReached(one, address.path);
       },
-      awaited: () => this.#awaited(address),
+      awaited: () => this.#waits.awaited(address),
       otherFamily: () => {
         const other = cache.addresses.find((one) => one !== address);
         return other === undefined ? null : this.#factsOf(other, rules, nowMs);

@@ -66,7 +66,7 @@ export class Observers {
     const failingMs = one == null ? null : choose(one, other ?? one);
     const isCurrent = answeredMs === news.answeredMs;
     paths.set(key, { answeredMs, failingMs, probeMs: (isCurrent && news.probeMs) || known.probeMs });
-    if (answeredMs > (this.#answeredMs.get(key) ?? NEVER)) this.#answeredMs.set(key, answeredMs);
+    if (answeredMs > this.lastAnswerMs(key)) this.#answeredMs.set(key, answeredMs);
     if (known !== NO_PATH && (failingMs === null) === (known.failingMs === null)) return;
     getOrCreate(this.#changes, key, () => new Set()).add(observer);
     if (failingMs !== null) getOrCreate(this.#failing, key, () => new Set()).add(observer);
@@ -95,6 +95,11 @@ export class Observers {
     return (paths.get(key)?.answeredMs ?? NEVER) > NEVER;
   }
 
+  /** Returns the time of the last answer on a path to any monitor. */
+  lastAnswerMs(key: string): number {
+    return this.#answeredMs.get(key) ?? NEVER;
+  }
+
   /** Returns true if no monitor has ever had an answer on a path. */
   isUnreached(key: string): boolean {
     return !this.#answeredMs.has(key);
@@ -103,7 +108,7 @@ export class Observers {
   /** Returns true if a monitor fails on a path, and another has had an answer since that began. */
   hasLost({ paths }: Observer, key: string): boolean {
     const failingMs = paths.get(key)?.failingMs ?? null;
-    return failingMs !== null && (this.#answeredMs.get(key) ?? NEVER) > failingMs + 2 * TIME_TOLERANCE_MS;
+    return failingMs !== null && this.lastAnswerMs(key) > failingMs + 2 * TIME_TOLERANCE_MS;
   }
 
   /** A witness has reached a cachegroup, and has not failed since where another monitor succeeded. */

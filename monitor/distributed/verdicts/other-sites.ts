@@ -1,8 +1,8 @@
 import { type CachegroupName, type GroupName, groupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { groupOfSite, siteOfGroup } from '../../links/site-names.ts';
-import type { Place } from './deputies.ts';
-import type { Observer } from './observation.ts';
+import { hasAnswerSince, type Place } from './deputies.ts';
+import { NEVER, type Observer } from './observation.ts';
 import { type Observers, pathKey } from './observers.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { MonitorRow, Report, ReportRequest } from './report-format.ts';
@@ -83,10 +83,10 @@ export class OtherSites {
    */
   tick(self: Observer): void {
     for (const { group } of this.#observers.heardSince(0)) if (this.has(group)) this.#everHeard.add(group);
-    const hasReached = (one: CachegroupName): boolean =>
-      FAMILIES.some((family) => this.#observers.hasReached(self, pathKey(family, one)));
+    const reaches = (one: CachegroupName): boolean =>
+      FAMILIES.some((family) => hasAnswerSince(self, pathKey(family, one), NEVER));
     const expected = [...this.#config.others].filter(
-      ([group, share]) => this.#everHeard.has(group) || (share.length > 0 && !share.some(hasReached)),
+      ([group, share]) => this.#everHeard.has(group) || (share.length > 0 && !share.some(reaches)),
     );
     this.#network.sites = new Set(expected.map(([group]) => group));
   }

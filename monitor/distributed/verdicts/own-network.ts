@@ -4,7 +4,7 @@ import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
 import { reachedCache } from '../../pipeline/poll-review.ts';
 import { NEVER } from './observation.ts';
-import { maxSilenceMs, type VerdictRules } from './timing.ts';
+import { catchUpMs, maxSilenceMs, type VerdictRules } from './timing.ts';
 
 /** The recent moments at which something worked. */
 class Moments {
@@ -28,6 +28,9 @@ class Moments {
 
 /** Assumed for a group until its first response. */
 const DEFAULT_ROUND_TRIP_MS = 100;
+
+/** A group that has never responded faster than this is in another data centre. */
+const FAR_MS = 50;
 
 /** A response that takes this much longer than usual has waited somewhere. */
 const JITTER_MS = 100;
@@ -58,6 +61,8 @@ export class OwnNetwork {
   readonly #roundTrips = new Map<GroupName, RecentMinimum>();
   readonly #fastestPolls = new Map<CachegroupName, RecentMinimum>();
   readonly #answeredMs = new Map<GroupName, number>();
+  /** The groups that may share this monitor's uplink. */
+  readonly #near = new Set<GroupName>();
   readonly #askedMs = new Map<GroupName, number>();
   /** The last response of a cache to any monitor that is heard. */
   #reachedMs = NEVER;
@@ -101,16 +106,15 @@ export class OwnNetwork {
 
   /** Records that a cache responded to a monitor of another group. */
   cacheRespondedElsewhere(group: GroupName, sentMs: number): void {
-    if (this.#counts(group) && sentMs > this.#elsewhere.latestMs) this.#elsewhere.add(sentMs);
+    if (this.isOutside(group) && sentMs > this.#elsewhere.latestMs) this.#elsewhere.add(sentMs);
   }
 
   /** Records that some monitor reached a cache at this time. */
   cachesReached(timeMs: number, nowMs: number): void {
-    const { intervalMs, peerIntervalMs } = this.#rules;
     const wasCutOff = this.#reachedMs > NEVER && this.#silenceReason(nowMs) !== null;
     this.#reachedMs = Math.max(this.#reachedMs, timeMs);
     if (wasCutOff && this.#silenceReason(nowMs) === null)
-      this.#catchUpUntilMs = nowMs + intervalMs + Math.min(peerIntervalMs, intervalMs);
+      this.#catchUpUntilMs = nowMs + catchUpMs(this.#rules);
   }
 
   /** Records a response of another group, whose first byte arrived at `arrivedMs`. */
@@ -120,8 +124,9 @@ export class OwnNetwork {
       sentMs,
       arrivedMs,
     );
+    if (arrivedMs - sentMs < FAR_MS) this.#near.add(group);
     this.#answeredMs.set(group, Math.max(sentMs, this.lastAnsweredMs(group)));
-    if (this.#counts(group)) this.#anyGroup.add(workedMs);
+    if (this.isOutside(group)) this.#anyGroup.add(workedMs);
   }
 
   /** Returns true if a group has responded to the latest regular request. */
@@ -140,8 +145,10 @@ export class OwnNetwork {
   }
 
   /** Returns true if a group has stopped sending requests. Those of a site may go to another monitor first. */
-  isDeaf(group: GroupName, nowMs: number): boolean {
-    return nowMs - this.lastAskedMs(group) > (this.sites.has(group) ? 3 : 2) * this.#rules.peerIntervalMs;
+  isDeaf(group: GroupName, nowMs: number, stretch = 1): boolean {
+    return (
+      nowMs - this.lastAskedMs(group) > (this.sites.has(group) ? 3 : 2) * stretch * this.#rules.peerIntervalMs
+    );
   }
 
   lastAskedMs(group: GroupName): number {
@@ -166,10 +173,27 @@ export class OwnNetwork {
     );
   }
 
+  /** The number of other sites, or of other groups if there are no sites. */
+  get others(): number {
+    return this.sites.size || this.#otherGroups;
+  }
+
+  /** Returns true if another site or a far group has responded since this time, or is the only one that could. */
+  trustsUplink(fromMs: number): boolean {
+    const isFar = (group: GroupName): boolean =>
+      this.sites.size > 0 ? this.sites.has(group) : !this.#near.has(group);
+    return [...this.#answeredMs].some(([group, ms]) => isFar(group) && (ms >= fromMs || this.others === 1));
+  }
+
+  /** Returns true if any cache of a cachegroup has responded between these times. */
+  responded(cachegroup: CachegroupName, fromMs: number, untilMs: number): boolean {
+    return this.#byCachegroup.get(cachegroup)?.hasAny(fromMs, untilMs) ?? false;
+  }
+
   /** Returns true if a failure in a cachegroup between these times cannot be blamed on this monitor's network. */
   worked(cachegroup: CachegroupName, fromMs: number, untilMs: number, nowMs: number): boolean {
     const had = (moments?: Moments): boolean => moments?.hasAny(fromMs, untilMs) ?? false;
-    if (had(this.#byCachegroup.get(cachegroup))) return true;
+    if (this.responded(cachegroup, fromMs, untilMs)) return true;
     if (had(this.#anyGroup)) return had(this.#anyCache) || had(this.#elsewhere);
     return had(this.#anyCache) && (this.isAlone(nowMs) || this.#reachedMost(cachegroup, had));
   }
@@ -181,10 +205,7 @@ export class OwnNetwork {
 
   /** Returns true if no other group has responded lately, so that only caches can show that the network works. */
   hearsNoGroup(nowMs: number): boolean {
-    return (
-      this.sites.size + this.#otherGroups > 0 &&
-      nowMs - this.#anyGroup.latestMs > 2 * this.#rules.peerIntervalMs
-    );
+    return this.others > 0 && nowMs - this.#anyGroup.latestMs > 2 * this.#rules.peerIntervalMs;
   }
 
   /** Returns true if most of the cachegroups that this monitor used to reach have responded, and not just near ones. */
@@ -201,9 +222,9 @@ export class OwnNetwork {
    * neither of two others is probably cut off itself, as is one whose neighbour still polls it.
    */
   isAlone(nowMs: number): boolean {
-    const others = this.sites.size || this.#otherGroups;
+    const { others } = this;
     if (others !== 1) return others === 0;
-    const isAsked = [...this.#askedMs.keys()].some((one) => this.#counts(one) && !this.isDeaf(one, nowMs));
+    const isAsked = [...this.#askedMs.keys()].some((one) => this.isOutside(one) && !this.isDeaf(one, nowMs));
     return !isAsked && nowMs - this.#anyGroup.latestMs > 2 * this.#rules.peerIntervalMs;
   }
 
@@ -226,7 +247,8 @@ export class OwnNetwork {
     return nowMs - this.#reachedMs > maxSilenceMs(this.#rules) / 2;
   }
 
-  #counts(group: GroupName): boolean {
+  /** Returns true if another group is one of the `others`. */
+  isOutside(group: GroupName): boolean {
     return this.sites.size === 0 || this.sites.has(group);
   }
 

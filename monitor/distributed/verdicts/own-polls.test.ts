@@ -17,6 +17,7 @@ it('a stand-in polls the other IP family early once, although its checks have fa
     self: () => self,
     observers,
     network: new OwnNetwork(() => false),
+    blindness: { hadUplink: () => true },
     now: () => 0,
     intervalMs: () => 3000,
     stretch: () => 1,
@@ -33,6 +34,7 @@ it('a stand-in polls the other IP family early once, although its checks have fa
       lastPollMs: 0,
       response: 'some',
       durationMs: 0,
+      endMs: 0,
     });
     return early.splice(0);
   };

@@ -1,6 +1,7 @@
 import { hasOwnVerdict } from '../../health/cache-state.ts';
 import { isProtected } from '../../health/damping.ts';
 import { lacksResponse, type Response } from '../../pipeline/poll-review.ts';
+import type { Blindness } from './blindness.ts';
 import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
 import type { Address, ObservedCache } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
@@ -12,12 +13,15 @@ export interface OwnPoll
   extends Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs' | 'errorShare' | 'lacks'> {
   readonly response: Response;
   readonly durationMs: number;
+  /** As `atMs` in `Observation`. */
+  readonly endMs: number;
 }
 
 export interface OwnPollsOptions {
   readonly self: () => Observer;
   readonly observers: Observers;
   readonly network: OwnNetwork;
+  readonly blindness: Pick<Blindness, 'hadUplink'>;
   readonly now: () => number;
   readonly intervalMs: () => number;
   /** As in `EventLoopStalls`. */
@@ -91,13 +95,14 @@ export class OwnPolls {
   record(address: Address, poll: OwnPoll): void {
     const { result } = poll;
     const { own } = address;
-    const atMs = this.#options.now();
+    // A timeout ends now. A response may have waited unread while this process was paused.
+    const atMs = lacksResponse(poll.response) ? this.#options.now() : poll.endMs;
     let sinceMs: number | null = null;
     let isConfirmed = false;
     if (result === 'failed') ({ sinceMs, isConfirmed } = this.#failed(address, poll, atMs));
     else this.forgetFailures(address);
     if (result === 'unhealthy') sinceMs = own?.result === result ? Math.min(own.sinceMs ?? atMs, atMs) : atMs;
-    const draft = { ...poll, isConfirmed, atMs, sinceMs };
+    const draft = { ...poll, isConfirmed, atMs, sinceMs: sinceMs === null ? null : Math.min(sinceMs, atMs) };
     this.#early.delete(address);
     if (result === 'failed' || !poll.isScheduled || hasOwnVerdict(address.cache.state))
       this.#publish(address, draft);
@@ -198,7 +203,7 @@ export class OwnPolls {
   #confirm(address: Address, failures: Failures, nowMs: number): boolean {
     if (failures.isConfirmed || failures.count < failures.needed) return failures.isConfirmed;
     const { cachegroup, timeoutMs, addresses } = address.cache;
-    const { network, intervalMs } = this.#options;
+    const { network, blindness, intervalMs, self } = this.#options;
     // A later failure over the other IP family serves as the second request.
     const both = addresses.map((one) => this.#failures.get(one)).filter((one) => one !== undefined);
     const attemptMs = Math.max(
@@ -210,7 +215,11 @@ export class OwnPolls {
       ...both.filter(({ count }) => count <= URGENT_FAILURES).map((one) => one.sinceMs),
     );
     const fromMs = Math.max(sinceMs - networkToleranceMs(timeoutMs), attemptMs - timeoutMs - intervalMs());
-    failures.hadNetwork = network.worked(cachegroup, fromMs, attemptMs, nowMs);
+    const silentMs = Math.min(sinceMs, self().paths.get(address.path)?.failingMs ?? sinceMs);
+    failures.hadNetwork =
+      network.responded(cachegroup, fromMs, attemptMs) ||
+      (network.worked(cachegroup, fromMs, attemptMs, nowMs) &&
+        blindness.hadUplink(silentMs - networkToleranceMs(timeoutMs), attemptMs));
     failures.isConfirmed =
       failures.hadNetwork &&
       (failures.count <= URGENT_FAILURES || network.hasWorkedSince(cachegroup, attemptMs, nowMs));

@@ -102,14 +102,14 @@ export function checkResult(
 /** Its text is only the error, and over which families a minimum may keep an unmeasured cache. */
 function failure(
   { monitored, hold }: Pick<CacheState, 'monitored' | 'hold'>,
-  { family, endMs, reason, isServing, isTooSlow }: Pick<ParsedPoll, 'family' | 'endMs'> & PollError,
+  { family, endMs, reason, isServing, isTooSlow, isDenied }: Pick<ParsedPoll, 'family' | 'endMs'> & PollError,
   previous: Verdict | null,
   protocol: PollingProtocol,
 ): Result {
   const isUnmeasured = isServing === true && !isEjected(hold, endMs);
   const cause = isUnmeasured
-    ? described(reason, { overload: 'unmeasured', isTooSlow })
-    : described(reason.replace(UNMEASURED, ''), { isTooSlow });
+    ? described(reason, { overload: 'unmeasured', isTooSlow, isDenied })
+    : described(reason.replace(UNMEASURED, ''), { isTooSlow, isDenied });
   const verdict = verdictAfter(monitored, family, false, cause, previous, protocol);
   if (!isProtected(monitored) || !isUnmeasured) return { result: 'failed', verdict };
   const serving = verdictAfter(monitored, family, true, cause, null, protocol);

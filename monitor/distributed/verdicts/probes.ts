@@ -26,6 +26,8 @@ export interface ExtraPollResult {
   readonly evaluation: PollEvaluation;
   readonly response: Response;
   readonly durationMs: number;
+  /** As `atMs` in `Observation`. */
+  readonly endMs: number;
 }
 
 /** Calls `done` once, later, with null if the poll says nothing about the cache. */
@@ -70,6 +72,8 @@ export class Probes {
   readonly #paths = new Map<string, { readonly startedMs: number; failures: number }>();
   /** The last test of the network, per cachegroup. The key null stands for any other cachegroup. */
   readonly #testedMs = new Map<CachegroupName | null, number>();
+  /** Each path goes through its caches in turn, so that one with a firewall cannot get all the probes. */
+  readonly #nextIndexes = new Map<string, number>();
   #turn: number;
 
   /** @param turn differs between monitors, so that they probe different caches */
@@ -151,7 +155,7 @@ export class Probes {
     const isUp = ({ addresses }: ObservedCache): boolean =>
       addresses.some((one) => one.family === family && one.decision.by?.result === 'healthy');
     const pool = members.some(isUp) ? members.filter(isUp) : members;
-    return pool[this.#turn % pool.length];
+    return pool[this.#turn++ % pool.length];
   }
 
   #isDue(scope: CachegroupName | null, respondedMs: number, withinMs: number): boolean {
@@ -189,15 +193,19 @@ export class Probes {
     family: Family,
     except?: ObservedCache,
   ): ObservedCache | undefined {
-    const first = this.#turn++;
+    const key = `${family} ${members[0]?.cachegroup}`;
+    const first = this.#nextIndexes.get(key) ?? this.#turn++;
     for (let step = 0; step < Math.min(MAX_TRIED, members.length); step++) {
       const cache = members[(first + step) % members.length];
       if (cache === undefined || cache === except || !cache.families.includes(family)) continue;
       const address = cache.addresses.find((one) => one.family === family);
       const by = address?.decision.by ?? null;
       const isAlive = address?.doubtMs === null && (by === null || isAnswer(by));
-      if (isAlive && cache.state.monitored.status === 'REPORTED') return cache;
+      if (!isAlive || cache.state.monitored.status !== 'REPORTED') continue;
+      this.#nextIndexes.set(key, first + step + 1);
+      return cache;
     }
+    this.#nextIndexes.set(key, first + MAX_TRIED);
     return undefined;
   }
 
@@ -207,15 +215,15 @@ export class Probes {
     const sentMs = now();
     send({ cache: name, family, isProbe: true }, (poll) => {
       if (poll === null || poll.response === 'unsent') return;
-      const nowMs = now();
+      const { endMs } = poll;
       const isUsable = poll.evaluation.kind !== 'error';
-      network.cachePolled(cachegroup, poll, isUsable, nowMs, nowMs);
+      network.cachePolled(cachegroup, poll, isUsable, endMs, now());
       const probed = this.#paths.get(key);
       if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;
       const { answeredMs = NEVER, failingMs = null } = self().paths.get(key) ?? {};
-      if (isUsable) observers.mergePath(self(), key, { answeredMs: nowMs, probeMs: poll.durationMs });
+      if (isUsable) observers.mergePath(self(), key, { answeredMs: endMs, probeMs: poll.durationMs });
       else if (failingMs === null && answeredMs < sentMs)
-        observers.mergePath(self(), key, { failingMs: nowMs });
+        observers.mergePath(self(), key, { failingMs: endMs });
     });
   }
 }

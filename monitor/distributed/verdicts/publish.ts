@@ -7,7 +7,7 @@ import type { CacheStates } from '../../health/cache-states.ts';
 import { hasSameFamilies } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import { isUnpolled } from './families.ts';
-import { isAnswer, isBlindTo, type Observer } from './observation.ts';
+import { isAnswer, isBlindTo, isSlow, type Observer } from './observation.ts';
 import type { ObservedCache } from './observed-cache.ts';
 import { type AddressVerdict, cacheVerdict, unreachedVerdict } from './published-verdict.ts';
 import type { Decision } from './rule.ts';
@@ -87,7 +87,8 @@ const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): bo
   !parts.some(({ by }) => by.observer.isOlder && by.isScheduled && isAnswer(by)) &&
   (hasOwnFailure(cache) ||
     parts.some(
-      ({ address: { own }, by, upFrom }) => upFrom !== null || (own !== null && isBlindTo(own, by)),
+      ({ address: { own }, by, upFrom }) =>
+        upFrom !== null || (own !== null && (isSlow(own) || isBlindTo(own, by))),
     ));
 
 function upFromOf(parts: readonly AddressVerdict[]): CacheState['upFrom'] {

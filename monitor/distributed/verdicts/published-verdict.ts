@@ -11,7 +11,7 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
 import { statusText } from '../../health/status-text.ts';
 import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
-import { isAnswer, isServing, type Observation } from './observation.ts';
+import { isAnswer, isServing, isSlow, type Observation } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 
 /** The result for one address. */
@@ -33,7 +33,8 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   // `CacheStates` derives the text of a cache that is out of service from whether it is available.
   if (row === 'status' && !by.observer.isOlder)
     return { ...plain, verdict: { ...unreachedVerdict(monitored), isAvailable: isAnswer(by) } };
-  if (row === 'status' || row === 'waiting' || observations.every(isAnswer)) return plain;
+  if (row === 'status' || row === 'waiting') return plain;
+  if (row !== 'down' && observations.every(isAnswer)) return row === 'other' ? withSlowPaths(plain) : plain;
   const failures = observations.filter((one) => !isAnswer(one));
   const findings = findingsOf(by.verdict.cause);
   const withText = (text: string, more?: Findings): AddressVerdict => ({
@@ -65,6 +66,18 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
     ...withText(failureText(lostPaths[0], second), { upFrom: second.upFrom ?? undefined }),
     upFrom: second.upFrom,
   };
+}
+
+/** Names the groups whose polls are slow, if a check keeps the cache up. */
+function withSlowPaths(part: AddressVerdict): AddressVerdict {
+  const { address, by, verdict } = part;
+  const slow = address.observations.filter((one) => one.isScheduled && isSlow(one));
+  if (slow.length === 0 || by.result !== 'healthy') return part;
+  const cause = described(
+    `${statusText(verdict)}; slow only from ${groupsOf(slow)}`,
+    findingsOf(verdict.cause),
+  );
+  return { ...part, verdict: { ...verdict, cause } };
 }
 
 /** Returns the verdict on a cache that is out of service and answers no monitor. */

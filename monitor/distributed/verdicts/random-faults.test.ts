@@ -5,6 +5,7 @@ import { isFullRun, seed } from '../../../common/testing/full-run.ts';
 import { SAMPLE, seedsFrom, testSeeds } from '../testing/seed-tests.ts';
 
 const PROMISES = ['healthy', 'kept', 'down', 'status'];
+const SCORES = ['changes of mind, groups', 'changes of mind, legacy mode'];
 const COMPARISONS = ['cache up', 'cache down', 'service up'];
 
 /**
@@ -15,6 +16,7 @@ const KINDS = [
   { kind: 'groups', checks: PROMISES, inCi: 6, chosen: [10, 12], fixed: 200, drawn: 1000 },
   { kind: 'sites', checks: PROMISES, inCi: 4, chosen: [5, 9, 14], fixed: 40, drawn: 300 },
   { kind: 'mixed', checks: COMPARISONS, inCi: 20, chosen: [], fixed: 20, drawn: 700 },
+  { kind: 'outages', checks: SCORES, inCi: 20, chosen: [], fixed: 20, drawn: 500 },
 ] as const;
 
 /** With `SHARE=2/3`, this is the second of three processes that share the seeds. */

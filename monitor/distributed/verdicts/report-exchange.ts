@@ -6,6 +6,7 @@ import { NEVER, type Observer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { OtherSites } from './other-sites.ts';
 import type { OwnNetwork } from './own-network.ts';
+import { RemoteClock } from './remote-clock.ts';
 import type { Report, ReportCauses, ReportRequest } from './report-format.ts';
 import { ReportWriter } from './report-writer.ts';
 import { type Knowledge, type MergedReport, mergeReport } from './reports.ts';
@@ -15,11 +16,13 @@ import type { CdnVerdictsOptions, VerdictsConfig } from './verdicts-config.ts';
 export interface ReportExchangeOptions
   extends Pick<
     CdnVerdictsOptions,
-    'now' | 'wallNow' | 'minimums' | 'pollMonitors' | 'notifyPeers' | 'onStatuses'
+    'now' | 'stretch' | 'wallNow' | 'minimums' | 'pollMonitors' | 'notifyPeers' | 'onStatuses'
   > {
   readonly config: () => VerdictsConfig | null;
   /** Brings what this monitor knows of itself up to this time. */
   readonly knowledge: (nowMs: number) => Knowledge;
+  /** As in `OwnPolls`. */
+  readonly isUnsure: () => boolean;
   readonly network: OwnNetwork;
   readonly statuses: NewestStatuses;
   readonly sites: OtherSites;
@@ -42,6 +45,7 @@ export class ReportExchange {
   readonly #relayedUntilMs = new Map<string, number>();
   /** The latest news of each monitor, and the end of the last gap in its news. */
   readonly #news = new WeakMap<Observer, Record<'heardMs' | 'arrivedMs' | 'returnedMs', number>>();
+  readonly #clocks = new WeakMap<Observer, RemoteClock>();
   #causes: ReportCauses | null = null;
 
   constructor(options: ReportExchangeOptions) {
@@ -63,12 +67,13 @@ export class ReportExchange {
     const { self, caches } = knowledge(nowMs);
     const receiver = {
       groups: [group, ...wanted.relay],
-      isDeaf: network.isDeaf(group, nowMs),
+      isDeaf: network.isDeaf(group, nowMs, this.#options.stretch()),
       toldMs: network.lastAnsweredMs(group),
     };
     const checks = requests.toSend(receiver, 2 * (config()?.peerIntervalMs ?? 0), nowMs);
     const asking = { group: self.group, monitor: self.name, layout: caches.layout.hash };
-    return sites.requestOut(group, { ...wanted, ...asking, ...statuses.dates, checks }, cursorOf);
+    const proof = this.#options.isUnsure() && { wantsAnswers: true };
+    return sites.requestOut(group, { ...wanted, ...asking, ...proof, ...statuses.dates, checks }, cursorOf);
   }
 
   /** Answers another monitor's request. Returns null until there is a config. */
@@ -116,7 +121,13 @@ export class ReportExchange {
     if (statuses.offer(report, wallNow(), group)) onStatuses(group);
     const nowMs = now();
     if (report.stays !== undefined) minimums.reviewMinimums(wallNow(), readStays(report.stays));
-    const { monitors, polled, changed } = mergeReport(knowledge(nowMs), report, sentMs, nowMs);
+    const known = knowledge(nowMs);
+    const [senderGroup = group, name = ''] = report.monitors[0] ?? [];
+    const sender = known.observers.get(groupName(senderGroup), name);
+    const clock = this.#clocks.get(sender) ?? new RemoteClock();
+    this.#clocks.set(sender, clock);
+    const writtenMs = clock.date(report.cursor, sentMs, arrivedMs);
+    const { monitors, polled, changed } = mergeReport(known, report, writtenMs, nowMs);
     for (const monitor of monitors) {
       network.cachesReached(monitor.respondedMs, nowMs);
       if (monitor.group !== own && this.#wasInReach(monitor, nowMs))

@@ -36,6 +36,8 @@ export interface ReportRequest {
   readonly layout?: string;
   /** If false, a whole report has only the paths that are in question. */
   readonly wantsPaths?: boolean;
+  /** If true, the report has the paths on which the sender has had an answer since `cursor`. */
+  readonly wantsAnswers?: boolean;
   /** Set by another site: the hash of its split, and the `monitor` of the report that `cursor` is from. */
   readonly site?: { readonly split: string; readonly cursorOf: string };
 }
@@ -220,6 +222,8 @@ const findings = object({
   needs: optional(text),
   hold: optional(object({ errors: orNull(errorShares), count: age, firstMs: time, untilMs: time })),
   isTooSlow: optional(flag),
+  isOnlySlow: optional(flag),
+  isDenied: optional(flag),
   upFrom: optional(text),
   isLastState: optional(flag),
 });
@@ -285,6 +289,7 @@ export function readReportRequest(json = '{}'): ReportRequest {
         heldBackDate: optional(integer),
         layout: optional(text),
         wantsPaths: optional(flag),
+        wantsAnswers: optional(flag),
         site: optional(object({ split: text, cursorOf: text })),
       },
       checks: (list) =>

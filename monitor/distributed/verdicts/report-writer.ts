@@ -186,11 +186,12 @@ export class ReportWriter {
   }
 
   #monitorRows(): MonitorRow[] {
-    const { isWhole, cursor, layout, wantsPaths = layout === undefined } = this.#request;
+    const { isWhole, cursor, layout, wantsAnswers, wantsPaths = layout === undefined } = this.#request;
     const { self, observers } = this.#knowledge;
     for (const path of [...observers.changedPaths(cursor), ...(isWhole ? observers.failingPaths() : [])])
       this.#paths.add(path);
-    for (const path of this.#awaitedPaths) if (hasAnswerSince(self, path, cursor)) this.#paths.add(path);
+    for (const path of wantsAnswers ? self.paths.keys() : this.#awaitedPaths)
+      if (hasAnswerSince(self, path, cursor)) this.#paths.add(path);
     return [...this.#monitors.keys()].map((monitor) => {
       const { group, name, isOlder, isStarting, heardMs, respondedMs, takesOver, busyMs } = monitor;
       const isAsking = this.#isAsking(monitor);

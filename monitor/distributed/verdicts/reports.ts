@@ -45,19 +45,19 @@ export interface MergedReport {
 /**
  * Adds a report to what is known, and reviews its caches.
  *
- * @param sentMs the start of the request. Ages count from it, so that passing news on never makes it younger.
+ * @param writtenMs the earliest possible time of the report. Ages count from it, so that passing news on never makes it younger.
  */
 export function mergeReport(
   { self, observers, caches, older }: Knowledge,
   report: Report,
-  sentMs: number,
+  writtenMs: number,
   nowMs: number,
 ): MergedReport {
-  const timeOf = (ageMs: number | null): number | null => (ageMs === null ? null : sentMs - ageMs);
+  const timeOf = (ageMs: number | null): number | null => (ageMs === null ? null : writtenMs - ageMs);
   const monitors = report.monitors.map(
     ([group, name, isOlder, isStarting, heard, responded, paths, takesOver, busy = null]) => {
       const monitor = observers.get(groupName(group), name, isOlder);
-      const heardMs = sentMs - heard;
+      const heardMs = writtenMs - heard;
       if (monitor !== self && heardMs > monitor.heardMs) {
         const respondedMs = Math.max(monitor.respondedMs, timeOf(responded) ?? NEVER);
         Object.assign(monitor, { heardMs, respondedMs, isStarting, busyMs: timeOf(busy) ?? NEVER });
@@ -98,7 +98,7 @@ export function mergeReport(
     lacks: lacksIn(flags),
     pollsBoth: (flags & FLAGS.POLLS_BOTH) !== 0,
     isConfirmed: (flags & FLAGS.CONFIRMED) !== 0,
-    atMs: sentMs - age,
+    atMs: writtenMs - age,
     sinceMs: timeOf(since),
     lastPollMs: lastPoll === null ? null : report.timeMs + lastPoll,
     errorShare: errorsPerMille === undefined ? undefined : Math.min(1, errorsPerMille / 1000),

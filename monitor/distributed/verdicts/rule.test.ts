@@ -53,7 +53,8 @@ const LAST = poll(a0, 'healthy', { atMs: NOW - 3000 });
 const factsOf = (observations: readonly Observation[], changes: Partial<Facts>): Facts => ({
   ...{ status: 'REPORTED', observations, last: LAST, answeredMs: LAST.atMs, overloadsSinceMs: NEVER },
   ...{ protocol: 'optimistic', usesSecondOpinions: true, isOverdue: false },
-  renewedMs: NEVER,
+  cachegroupFailure: null,
+  hasAnswered: () => true,
   isOwner: ({ group }) => group === 'a',
   isWitness: () => true,
   awaited: () => [a0, b0, c0],

@@ -1,10 +1,12 @@
 /** The rules that docs/distributed.md summarises in "Which verdict counts". Start at `decide`. */
 
+import type { GroupName } from '../../../common/ids.ts';
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
+import { findingsOf } from '../../health/findings.ts';
 import type { Level } from '../../health/overload.ts';
 import { FAILED, isOverload, OVERLOADED, PASSED } from '../../health/overload.ts';
-import { isAnswer, isBlindTo, isServing, type Observation, type Observer } from './observation.ts';
+import { isAnswer, isBlindTo, isServing, isSlow, type Observation, type Observer } from './observation.ts';
 
 /** Everything that the verdict on one cache over one IP family depends on. */
 export interface Facts {
@@ -18,13 +20,15 @@ export interface Facts {
   readonly answeredMs: number;
   /** Monitors that take nothing over measure rates with their checks, which can lift a finding from before this time. */
   readonly overloadsSinceMs: number;
-  /** A poller that is alive has sent an observation from after this time, so an overload need not wait for the others. */
-  readonly renewedMs: number;
   readonly protocol: HealthProtocol;
   /** False if `second_opinion_ms` is 0 or the protocol is pessimistic. */
   readonly usesSecondOpinions: boolean;
   /** True once the other monitors have had their time to poll the cache. */
   readonly isOverdue: boolean;
+  /** Set while the cachegroup is dead as a whole. Its caches then need no checks of their own. */
+  readonly cachegroupFailure: Observation | null;
+  /** Returns true if the cache has ever answered a group. */
+  hasAnswered(group: GroupName): boolean;
   isOwner(observer: Observer): boolean;
   /** Returns true if a monitor can be expected to reach the cachegroup. */
   isWitness(observer: Observer): boolean;
@@ -40,8 +44,9 @@ export interface Decision {
    * - `status`: the newest snapshot gives the cache a status other than REPORTED.
    * - `owner`, `other`: a monitor of the owning group has an answer, or else any monitor. A finding stays if
    *   that answer cannot measure it.
-   * - `waiting`: a poll has failed and other monitors are still checking, so the last state stays.
-   * - `down`: a witness has failed while its network worked, and no monitor has had an answer since.
+   * - `waiting`: a poll has failed or was slow, and other monitors are still checking, so the last state stays.
+   * - `down`: a witness has failed while its network worked, and no monitor has had an answer since. Or the
+   *   whole cachegroup is dead.
    * - `unknown`: the last state stays, although no monitor can confirm it.
    * - `no-state`: there is no last state, so any confirmed failure takes the cache down.
    */
@@ -62,7 +67,8 @@ export function decide(facts: Facts): Decision {
 }
 
 function firstRule(facts: Facts): Decision {
-  const { status, observations, last, protocol, usesSecondOpinions, isOverdue } = facts;
+  const { status, observations, last, protocol, usesSecondOpinions } = facts;
+  const isOverdue = hasWaited(facts);
   const answer = bestAnswer(facts);
   if (status !== 'REPORTED') return { row: 'status', by: answer ?? observations[0] ?? last };
 
@@ -71,11 +77,7 @@ function firstRule(facts: Facts): Decision {
   const counted = counting.find(({ isScheduled }) => isScheduled) ?? counting[0];
   if (protocol === 'pessimistic' && counted?.isScheduled === true) return { row: 'down', by: counted };
 
-  if (answer !== null) {
-    const finding = [...observations, last].find((one) => one !== null && cannotLift(answer, one, facts));
-    return { row: rankOf(answer, facts) === OWNER ? 'owner' : 'other', by: finding ?? answer };
-  }
-
+  if (answer !== null) return byAnswer(answer, facts);
   const hasFailure = observations.some((one) => !isAnswer(one));
   // The news of an older owner is late already, so it counts until a check refutes it.
   const isLate =
@@ -83,11 +85,31 @@ function firstRule(facts: Facts): Decision {
     !observations.some((one) => rankOf(one, facts) === OWNER && !one.observer.isOlder);
   if (hasFailure && usesSecondOpinions && !isLate && !isOverdue && !haveAllFailed(facts))
     return { row: 'waiting', by: last };
-  const failure = counted ?? failureOverBoth(failures, facts);
-  if (failure !== undefined) return { row: 'down', by: failure };
+  const failure = counted ?? failureOverBoth(failures, facts) ?? facts.cachegroupFailure;
+  if (failure !== null) return { row: 'down', by: failure };
   if (last !== null) return { row: 'unknown', by: last };
   return { row: 'no-state', by: failures[0] ?? null };
 }
+
+function byAnswer(answer: Observation, facts: Facts): Decision {
+  const { observations, last, isOverdue, awaited } = facts;
+  const hasPolled = (monitor: Observer): boolean => observations.some(({ observer }) => observer === monitor);
+  if (!isConclusive(answer, facts) && !isOverdue && !awaited().every(hasPolled))
+    return { row: 'waiting', by: last };
+  // A slow poll has measured all that a check cannot.
+  const isMeasured = observations.some((one) => one.isScheduled && isSlow(one));
+  const finding = [...observations, isMeasured ? null : last].find(
+    (one) => one !== null && cannotLift(answer, one, facts),
+  );
+  return { row: rankOf(answer, facts) === OWNER ? 'owner' : 'other', by: finding ?? answer };
+}
+
+const hasWaited = ({ isOverdue, cachegroupFailure }: Facts): boolean =>
+  isOverdue || cachegroupFailure !== null;
+
+/** Returns true for an answer that needs no second opinion. */
+export const isConclusive = (one: Observation, { usesSecondOpinions }: Facts): boolean =>
+  isAnswer(one) && !(usesSecondOpinions && isSlow(one));
 
 const [OWNER, OTHER_POLLER, CHECKER] = [0, 1, 2];
 
@@ -97,22 +119,21 @@ const rankOf = ({ isScheduled, observer }: Observation, facts: Facts): number =>
 const levelOf = ({ result, verdict }: Observation): Level =>
   result === 'healthy' ? PASSED : isOverload(verdict.cause) ? OVERLOADED : FAILED;
 
-/** Returns the answer of the best rank. The health protocol chooses within a rank, then the fullest and newest wins. */
+/** Returns the answer of the best rank; slow ones come last. The health protocol chooses within a rank, then the fullest and newest wins. */
 function bestAnswer(facts: Facts): Observation | null {
-  const { observations, protocol, usesSecondOpinions, isOverdue } = facts;
+  const { observations, protocol, usesSecondOpinions } = facts;
+  const isOverdue = hasWaited(facts);
   const sign = protocol === 'optimistic' ? 1 : -1;
   const ignoresChecks = !usesSecondOpinions && observations.some(({ isScheduled }) => isScheduled);
   let best: Observation | null = null;
   for (const one of observations) {
     if (!isAnswer(one) || (ignoresChecks && !one.isScheduled)) continue;
-    const isOutlived =
-      one.atMs < facts.renewedMs &&
-      observations.some((next) => next.result === 'unhealthy' && next.isScheduled);
-    if ((isOverdue || isOutlived) && isOvertaken(one, facts)) continue;
+    if (isOverdue && isOvertaken(one, facts)) continue;
     const lead =
       best === null
         ? 1
-        : rankOf(best, facts) - rankOf(one, facts) ||
+        : Number(isConclusive(one, facts)) - Number(isConclusive(best, facts)) ||
+          rankOf(best, facts) - rankOf(one, facts) ||
           sign * (levelOf(one) - levelOf(best)) ||
           (best.lacks?.length ?? 0) - (one.lacks?.length ?? 0) ||
           Number(best.observer.isOlder) - Number(one.observer.isOlder) ||
@@ -134,6 +155,7 @@ export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
     const { sinceMs, atMs } = news;
     if (sinceMs === null || rankOf(news, facts) > rankOf(answer, facts)) return false;
     if (news === answer) return sinceMs > atMs;
+    if (!news.isScheduled && !isAnswer(news) && !isAdmitted(news, facts)) return false;
     const isRepeated = atMs > answer.atMs + REPEAT_MS;
     return sinceMs > answer.atMs + (isRepeated ? -TIME_TOLERANCE_MS : TIME_TOLERANCE_MS);
   });
@@ -147,10 +169,15 @@ function failureOverBoth(failures: readonly Observation[], facts: Facts): Observ
 }
 
 /** Returns true if a failure comes from a witness, and no monitor has reached the cache since it began. */
-function counts({ observer, sinceMs, atMs }: Observation, facts: Facts): boolean {
+function counts(failure: Observation, facts: Facts): boolean {
+  const { sinceMs, atMs } = failure;
   const isRefuted = facts.usesSecondOpinions && facts.answeredMs > (sinceMs ?? atMs) + 2 * TIME_TOLERANCE_MS;
-  return facts.isWitness(observer) && !isRefuted;
+  return isAdmitted(failure, facts) && !isRefuted;
 }
+
+/** Returns false if a firewall explains a failure. Each cache has its own access list, whatever its neighbours do. */
+const isAdmitted = ({ observer, verdict }: Observation, facts: Facts): boolean =>
+  facts.isWitness(observer) && (!findingsOf(verdict.cause).isDenied || facts.hasAnswered(observer.group));
 
 /** Returns true if every monitor that is awaited has failed since the last answer. */
 function haveAllFailed({ observations, answeredMs, awaited }: Facts): boolean {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import { type Costs, countCosts } from '../testing/costs.ts';
-import { assertDown, change, forbidDown, keepsDown, started } from '../testing/scenarios.ts';
+import { assertDown, change, forbidDown, keepsDown, started, starve } from '../testing/scenarios.ts';
 import { type CdnOptions, FIRST_SNAPSHOT, SimulatedCdn } from '../testing/simulated-cdn.ts';
 import type { SimulatedMonitor } from '../testing/simulated-monitor.ts';
 
@@ -37,13 +37,6 @@ async function deputiesOfDead(cdn: SimulatedCdn, cache: string): Promise<readonl
   const deputies = cdn.monitors.filter((_, index) => after[index] !== before[index]);
   assert.equal(deputies.length, 3);
   return deputies;
-}
-
-/** Lets a monitor work for only a moment in every `gapMs`. */
-function starve(cdn: SimulatedCdn, monitor: SimulatedMonitor, gapMs: number, forMs = Infinity): void {
-  if (forMs <= 0) return;
-  monitor.machine.stalledUntilMs = cdn.clock.nowMs + gapMs - 5;
-  cdn.clock.after(gapMs, () => starve(cdn, monitor, gapMs, forMs - gapMs));
 }
 
 it('three times the groups cost a failing cache no more polls, and a monitor no more than their links', async () => {
@@ -257,17 +250,21 @@ describe('a monitor that is short of CPU', () => {
     assertDown(await cdn.run(25_000), []);
   });
 
-  it('keeps the news of other groups for longer', async () => {
+  it('waits longer for the news of other groups before it checks their caches', async () => {
     const cdn = await started(cdnOf());
     const [monitor] = cdn.monitors as [SimulatedMonitor];
-    const isUnknown = (): boolean => monitor.read((mode) => mode.isUnknown(cacheName('b1-0')));
+    const hasOwnersAnswer = (): boolean =>
+      monitor.read(
+        ({ verdicts }) =>
+          verdicts.knowledge.caches.get(cacheName('b1-0'))?.addresses[0]?.decision.row === 'owner',
+      );
     starve(cdn, monitor, 300);
     await cdn.run(10_000);
     cdn.canConnect = (from) => from !== monitor;
-    await cdn.run(25_000);
-    assert.equal(isUnknown(), false);
-    await cdn.run(30_000);
-    assert.equal(isUnknown(), true);
+    await cdn.run(7000);
+    assert.equal(hasOwnersAnswer(), true);
+    await cdn.run(15_000);
+    assert.equal(hasOwnersAnswer(), false);
   });
 
   it('still finds a dead cachegroup, and keeps it down', async () => {

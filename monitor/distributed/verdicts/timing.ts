@@ -1,5 +1,6 @@
 import type { HealthProtocol } from '../../config/settings.ts';
 import { MAX_FAR_TIMEOUTS } from '../../poll/poll-targets.ts';
+import { TIME_TOLERANCE_MS } from './rule.ts';
 
 /** The settings and intervals that verdicts between groups depend on. */
 export interface VerdictRules {
@@ -54,14 +55,25 @@ export const MAX_WAIT_MS = 30_000;
 /** Changes are sent for this long. Older ones have expired, or are in the whole reports. */
 export const newsMs = ({ peerIntervalMs }: VerdictRules): number => 4 * peerIntervalMs;
 
-/** Returns how long a cache may go without a report before others check it. */
-export function patienceMs(
-  { groupFailoverMs, peerIntervalMs }: VerdictRules,
-  wasReported: boolean,
+/** A request may take this long, however short the peer interval is. */
+const MIN_DELAY_MS = 2000;
+
+/** Returns the time in which a group misses two reports, which may come through a third group. */
+export const missedReportsMs = (
+  { peerIntervalMs }: VerdictRules,
+  roundTripMs: number,
   stretch: number,
-): number {
-  if (groupFailoverMs === 0) return Number.POSITIVE_INFINITY;
-  if (wasReported) return groupFailoverMs;
+): number =>
+  peerIntervalMs +
+  Math.max(peerIntervalMs, stretch * MIN_DELAY_MS) +
+  Math.max(2 * roundTripMs, TIME_TOLERANCE_MS);
+
+/** Returns the time in which a monitor that was cut off asks all its caches and all groups again. */
+export const catchUpMs = (rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'>): number =>
+  rules.intervalMs + Math.min(rules.peerIntervalMs, rules.intervalMs);
+
+/** Returns how long a cache may go without its first report before others check it. */
+export function firstReportMs({ groupFailoverMs, peerIntervalMs }: VerdictRules, stretch: number): number {
   // A monitor that starts short of CPU cannot tell a dead group from one that it has not heard yet.
   return Math.min(groupFailoverMs, 2 * peerIntervalMs) + groupFailoverMs * (stretch - 1);
 }

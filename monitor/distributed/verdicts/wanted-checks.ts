@@ -3,6 +3,7 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { WantedCheck } from './checks.ts';
 import { DEPUTIES, hasAnswerSince, isFailingOn, isSettledFor, silentSinceMs } from './deputies.ts';
+import { hasPoller } from './families.ts';
 import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { Sample } from './probes.ts';
@@ -51,7 +52,9 @@ export function wantedChecks(
 
     const { isDeputy, isSampler } = roleOf(knowledge, address, silentMs, rules, nowMs);
     if (isSampler) samples.push({ address, sinceMs: caches.deputies.firstSilenceMs(address) ?? NEVER });
-    const [isRepeated, isFutile] = [!observers.hasLost(self, path), isFailingOn(self, path)];
+    const isRepeated = !observers.hasLost(self, path);
+    // The second failure of one cache decides more than the first of another.
+    const isFutile = isFailingOn(self, path) && !(isNew && own?.result === 'failed' && !own.isConfirmed);
 
     // A dead cache is down only when both families have failed, so a new doubt covers both.
     for (const one of isNew ? cache.addresses : [address]) {
@@ -88,7 +91,7 @@ function roleOf(
   const awaitsSample = silentMs !== null && !hasAnswerSince(self, path, silentMs);
   const isPutOff =
     isSettledFor(self, address) ||
-    (rules.isShortOfCpu && isNew && awaitsSample && !isPolledLocally(cache.state));
+    (rules.isShortOfCpu && isNew && awaitsSample && hasPoller(address) && !isPolledLocally(cache.state));
   return {
     isDeputy: !isPutOff && mustCheck(knowledge, address, rules, nowMs),
     isSampler:

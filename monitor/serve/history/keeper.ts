@@ -7,7 +7,7 @@ import { type Caches, type CdnHistory, OVERLAP_MS } from '../../history/cdn-hist
 import { HistoryReader, historyLines, NoHistoryError } from '../../history/history-format.ts';
 import { WatchedTime } from '../../history/watched-time.ts';
 import type { Links } from '../../links/links.ts';
-import { StatusError } from '../../links/monitor-client.ts';
+import { isUnknownRoute, StatusError } from '../../links/monitor-client.ts';
 import { isSiteUrl } from '../../links/site-names.ts';
 import type { GroupsView, GroupView } from '../../peers/groups-view.ts';
 import { monitorUrl } from '../../poll/peer-targets.ts';
@@ -206,7 +206,7 @@ export class HistoryKeeper {
         break;
       } catch (error) {
         if (this.#stopped.signal.aborted) return;
-        if (error instanceof NoHistoryError || (error instanceof StatusError && error.status < 500))
+        if (error instanceof NoHistoryError || (error instanceof StatusError && isUnknownRoute(error)))
           links.missing.add(url, HISTORY_ROUTE);
         else log.info(`cannot get the history of monitor ${name}: ${requestProblem(error)}; trying others`);
       } finally {

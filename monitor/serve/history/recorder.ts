@@ -41,8 +41,8 @@ export class HistoryRecorder {
 
   /** Records what is due. Call it every `TICK_MS`. */
   record(nowMs: number, monotonicNowMs: number): void {
-    const { cdnHistory, combined, peering, gateClosedReason } = this.#served;
-    const [closed, { watched }] = [gateClosedReason(), cdnHistory];
+    const { cdnHistory, combined, peering, groups, gateClosedReason } = this.#served;
+    const [closed, { watched }] = [gateClosedReason() ?? groups?.blindReason ?? null, cdnHistory];
     const hasJumped = watched.hasJumped(nowMs);
     if (hasJumped)
       this.#log.warning(

@@ -149,7 +149,7 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
   if (groups === null) return null;
   const { view } = groupsView(nowMs);
   if (view.mode === 'legacy') return null;
-  const { refusals, leaving, relievedGroups, isCutOff } = groups;
+  const { refusals, leaving, relievedGroups, isCutOff, blindReason } = groups;
   return {
     group: view.group ?? '',
     handovers: view.handovers.length,
@@ -159,7 +159,7 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
     refusals,
     isRefused: view.refused !== null,
     leaving,
-    isCutOff,
+    isCutOff: isCutOff || blindReason !== null,
     ...(view.site && { site: view.site }),
   };
 }

@@ -10,7 +10,7 @@ import { encodeInSlices } from '../http/pieces.ts';
 import { json } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { type MarksOf, marksOf } from '../protection-marks.ts';
-import type { Served } from '../served.ts';
+import { noVerdictsReason, type Served } from '../served.ts';
 import type { SharedValues } from '../totals.ts';
 import { CACHE_FILTERS, hasFilter } from './cache-filter.ts';
 import {
@@ -121,7 +121,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         snapshot: served.snapshot(),
         trafficOps: served.trafficOps(),
         gateClosedReason: served.gateClosedReason(),
-        quorumProblem: served.peering.quorumProblem(),
+        quorumProblem: noVerdictsReason(served),
         healthIntervalMs: served.healthIntervalMs(),
         routers: served.routers.summary(monotonicNow()),
         nowMs: Date.now(),

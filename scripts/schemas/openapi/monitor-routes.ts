@@ -42,6 +42,7 @@ const reportRequest = named(
       snapshotDate: integer('The date of its snapshot. The statuses of a newer one are included.'),
       heldBackDate: integer('The same for a snapshot that is held back.'),
       layout: string('The hash of its list of caches. Without it, the changes of all groups are included.'),
+      wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
       wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
       checks: {
         ...list(
@@ -98,6 +99,8 @@ const findings = object(
       firstMs: timeMs('The start of the first hold in the series'),
       untilMs: timeMs('The end of this hold'),
     }),
+    isOnlySlow: boolean('True if the cache passes all checks except the threshold on `queryTime`.'),
+    isDenied: boolean('True if the cache responded with a 4xx status.'),
     isTooSlow: boolean('True if the response began, but did not end within the timeout.'),
     upFrom: string('The group that reaches the cache while its poller does not.'),
     isLastState: boolean(),

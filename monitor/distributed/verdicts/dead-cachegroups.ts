@@ -1,0 +1,63 @@
+import { described } from '../../health/findings.ts';
+import { DOWN } from '../../health/verdict.ts';
+import { isFailingOn } from './deputies.ts';
+import { isAnswer, isServing, type Observation } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+import type { Observers } from './observers.ts';
+
+/** This many caches stand for their cachegroup. */
+const SAMPLE_CACHES = 3;
+
+/** Decides a cachegroup as a whole once a few of its caches have gone down, and none has answered any monitor since. */
+export class DeadCachegroups {
+  readonly #observers: Observers;
+  /** The failure of each cache that has gone down since its cachegroup last answered. Keyed by path. */
+  readonly #deaths = new Map<string, Map<Address, Observation>>();
+  #changes = new Set<string>();
+
+  constructor(observers: Observers) {
+    this.#observers = observers;
+  }
+
+  /** Notes that a failure has taken a healthy cache down. */
+  add(address: Address, failure: Observation): void {
+    const { path, cache } = address;
+    const deaths = this.#deaths.get(path) ?? new Map<Address, Observation>();
+    if (deaths.size >= SAMPLE_CACHES || isServing(failure) || !this.#isUnrefuted(failure, path)) return;
+    const cause = described(`no cache of cachegroup ${cache.cachegroup} answers`);
+    this.#deaths.set(path, deaths.set(address, { ...failure, verdict: { ...DOWN, cause } }));
+    if (deaths.size === SAMPLE_CACHES) this.#changes.add(path);
+  }
+
+  /** Returns the failure that stands for the whole cachegroup of an address, or null if there is none yet. */
+  failureFor(address: Address, nowMs: number): Observation | null {
+    const deaths = address.needsChecks ? this.#deaths.get(address.path) : undefined;
+    if (deaths?.size !== SAMPLE_CACHES) return null;
+    const [failure] = [...deaths.values()] as [Observation];
+    // Errors come back faster than answers, so a cache that has failed no poller gets the time for two checks.
+    const dueMs = (failure.sinceMs ?? failure.atMs) + 2 * address.cache.timeoutMs;
+    if (nowMs >= dueMs || address.observations.some((one) => one.isScheduled && one.isConfirmed))
+      return failure;
+    address.reviewAt(dueMs, dueMs, nowMs);
+    return null;
+  }
+
+  /** Returns the paths that have died or come back since the last call. */
+  takeChanges(): ReadonlySet<string> {
+    const changes = this.#changes;
+    this.#changes = new Set();
+    for (const [path, deaths] of this.#deaths) {
+      const isDead = ([{ observations }, failure]: [Address, Observation]): boolean =>
+        this.#isUnrefuted(failure, path) &&
+        !observations.some((one) => isAnswer(one) && one.atMs > failure.atMs);
+      if ([...deaths].every(isDead)) continue;
+      this.#deaths.delete(path);
+      changes.add(path);
+    }
+    return changes;
+  }
+
+  #isUnrefuted({ observer, sinceMs, atMs }: Observation, path: string): boolean {
+    return isFailingOn(observer, path) && this.#observers.lastAnswerMs(path) < (sinceMs ?? atMs);
+  }
+}
