@@ -133,6 +133,14 @@ describe('groups behind one uplink', () => {
     assertDown(await cdn.run(15_000), lost);
   });
 
+  it('answer again once all caches are ONLINE, so that none is polled', async () => {
+    const cdn = await room(3, 2);
+    silence(cdn, 2);
+    const statuses = new Map(cdn.caches.map(({ name }) => [name, 'ONLINE' as const]));
+    (await cdn.run(20_000)).snapshots.set('g0', { date: FIRST_SNAPSHOT.date + 1, statuses });
+    assertDown(await cdn.run(15_000), []);
+  });
+
   it('report two thirds of the cachegroups down within 9 s, and more that die later', async () => {
     const cdn = await room(3, 2);
     for (const left of [3, 1]) {

@@ -210,7 +210,8 @@ export class CdnVerdicts implements PollReview {
       this.sites.tick(this.#self);
       this.#reportUnpollable(config, nowMs);
       if (config.usesNetwork) this.#probes.tick(nowMs);
-      if (config.usesNetwork) this.blindness.review(config, nowMs);
+      // A 503 must also end after a snapshot that leaves nothing to poll.
+      if (config.usesNetwork || this.blindness.reason !== null) this.blindness.review(config, nowMs);
     }
     if (config.usesNetwork) this.#runChecks(config, isSlowTick, nowMs);
   }
