@@ -5,7 +5,7 @@ import type { MonitorSettings } from '../../config/settings.ts';
 /** `tick` runs every second. A longer gap means that this process was stopped or its clock was changed. */
 const MAX_PAUSE_MS = 5000;
 
-/** Returns the time after which a stand-in replaces a silent owner, be that a group or a site. */
+/** Returns the time after which a stand-in replaces a silent group or site. */
 export const longestFailoverMs = ({ groupFailoverMs, site }: MonitorSettings): number =>
   Math.max(groupFailoverMs, site?.failoverMs ?? 0);
 

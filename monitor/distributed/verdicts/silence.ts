@@ -9,7 +9,7 @@ const MEMBER_FACTOR = 1.6;
 export class Silence {
   /** The time without news after which a group is silent. */
   limitMs = 0;
-  /** The end of this process's last pause, during which it could hear nobody. */
+  /** The end of this process's last pause, during which it read no reports. */
   awakeMs = NEVER;
   readonly #observers: Observers;
   #tickedMs = NEVER;
