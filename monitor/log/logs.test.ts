@@ -5,11 +5,10 @@ import { mkdtemp, open, readdir, readFile, readlink, rename, rm, stat, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { until } from '../../common/testing/waiting.ts';
 import type { LogLocation } from '../config/settings.ts';
-import { createLogs, type LogLocations, type MonitorLogs } from './logs.ts';
+import { createLogs, type LogLocations, type LogsOptions, type MonitorLogs } from './logs.ts';
 
 const OFF: LogLocation = { to: 'null' };
 const ALL_OFF: LogLocations = { access: OFF, debug: OFF, error: OFF, event: OFF, info: OFF, warning: OFF };
@@ -33,16 +32,17 @@ const file = (name: string): LogLocation => ({ to: 'file', path: path(name) });
 const content = (name: string): Promise<string> => readFile(path(name), 'utf8');
 
 /** Logs at a fixed time, and how many lines each location lost. */
-function logsTo(locations: Partial<LogLocations>, limitBytes = 1000) {
+function logsTo(locations: Partial<LogLocations>, options: Partial<LogsOptions> = {}) {
   const dropped = new Map<string, number>();
   const logs = createLogs(
     { ...ALL_OFF, ...locations },
     {
       now: () => TIME_MS,
-      limitBytes,
+      limitBytes: 1000,
       retryMs: 20,
-      closeDeadlineMs: 300,
+      closeDeadlineMs: 60_000,
       onDropped: (location, lines) => dropped.set(location, (dropped.get(location) ?? 0) + lines),
+      ...options,
     },
   );
   unclosed.add(logs);
@@ -211,37 +211,46 @@ describe('reopening', () => {
 });
 
 describe('a file that accepts no more data', () => {
-  test('loses the newest lines beyond the limit, counts them, and logs the count when it drains', async () => {
-    await promisify(execFile)('mkfifo', [path('slow')]);
-    const reader = await open(path('slow'), constants.O_RDONLY | constants.O_NONBLOCK);
-    const { logs, dropped } = logsTo({ access: file('slow'), warning: file('slow.warning') }, 200_000);
-    const line = 'x'.repeat(999);
-    for (let n = 0; n < 300; n++) logs.access(line);
-    assert.equal(dropped.get(path('slow')), 100);
-    await delay(50);
-    assert.equal(await content('slow.warning'), '');
+  const givesUp = { closeDeadlineMs: 50 };
 
-    let received = 0;
-    const buffer = Buffer.alloc(65_536);
-    while (received < 200_000) {
-      received += await reader.read(buffer).then(
-        ({ bytesRead }) => bytesRead,
-        () => delay(5, 0),
+  for (const when of ['in use', 'closing']) {
+    test(`loses the newest lines beyond the limit, and logs their count when it drains while ${when}`, async () => {
+      const [pipe, warnings] = [`slow ${when}`, `slow ${when}.warning`];
+      await promisify(execFile)('mkfifo', [path(pipe)]);
+      await using reader = await open(path(pipe), constants.O_RDONLY | constants.O_NONBLOCK);
+      const { logs, dropped } = logsTo(
+        { access: file(pipe), warning: file(warnings) },
+        { limitBytes: 200_000 },
       );
-    }
-    await logs.close();
-    await reader.close();
-    assert.equal(received, 200_000);
-    assert.equal(
-      await content('slow.warning'),
-      `WARNING: log: ${AT}: lost 100 lines of the access log (${path('slow')}): it could not be written, and too many lines waited\n`,
-    );
-  });
+      for (let n = 0; n < 300; n++) logs.access('x'.repeat(999));
+      assert.equal(dropped.get(path(pipe)), 100);
+      const closed = when === 'closing' ? logs.close() : null;
+
+      let received = 0;
+      const receive = (total: number) =>
+        until(`${total} bytes have arrived`, async () => {
+          const read = await reader.read(Buffer.alloc(total - received)).catch(() => null);
+          received += read?.bytesRead ?? 0;
+          return received === total;
+        });
+      await receive(2000);
+      assert.equal(await content(warnings), '');
+      await receive(200_000);
+      await (closed ?? until('it is logged', async () => (await content(warnings)).endsWith('\n')));
+      assert.equal(
+        await content(warnings),
+        `WARNING: log: ${AT}: lost 100 lines of the access log (${path(pipe)}): it could not be written, and too many lines waited\n`,
+      );
+    });
+  }
 
   test('on a full disk keeps the lines, logs one error, and does not end the process', {
     skip: existsSync('/dev/full') ? false : 'no /dev/full here',
   }, async () => {
-    const { logs, dropped } = logsTo({ event: { to: 'file', path: '/dev/full' }, error: file('full.error') });
+    const { logs, dropped } = logsTo(
+      { event: { to: 'file', path: '/dev/full' }, error: file('full.error') },
+      givesUp,
+    );
     logs.event('one');
     logs.event('two');
     await until('it is logged', async () => (await content('full.error')).endsWith('\n'));
@@ -255,7 +264,7 @@ describe('a file that accepts no more data', () => {
   test('is closed when the logs are reopened, so that its space is free once it is removed', {
     skip: existsSync('/dev/full') ? false : 'no /dev/full here',
   }, async () => {
-    const { logs, dropped } = logsTo({ event: { to: 'file', path: '/dev/full' } });
+    const { logs, dropped } = logsTo({ event: { to: 'file', path: '/dev/full' } }, givesUp);
     logs.event('one');
     logs.reopen(ALL_OFF);
     await until('its deadline has passed', () => dropped.get('/dev/full') === 1);
@@ -270,7 +279,7 @@ describe('a file that accepts no more data', () => {
     await promisify(execFile)('mkfifo', [path('broken')]);
     const reader = spawn('cat', [path('broken')], { stdio: 'ignore' });
     const fd = await open(path('broken'), 'w');
-    const { logs } = logsTo({ event: file('broken'), error: file('broken.error') });
+    const { logs } = logsTo({ event: file('broken'), error: file('broken.error') }, givesUp);
     await fd.close();
     reader.kill();
     await new Promise((resolve) => reader.once('exit', resolve));

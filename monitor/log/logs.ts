@@ -46,7 +46,7 @@ export interface LogsOptions {
   /** The buffer size for each file. Lines are dropped when it is full. */
   readonly limitBytes?: number;
   readonly retryMs?: number;
-  /** The time that `close` and `reopen` allow for flushing an old file. Default: two seconds. */
+  /** The time that `close` and `reopen` allow for flushing the old files. Default: two seconds. */
   readonly closeDeadlineMs?: number;
 }
 
@@ -120,12 +120,10 @@ class OpenLogs implements MonitorLogs {
   }
 
   #retire(sinks: ReadonlyMap<LogName, Sink>): void {
-    for (const sink of new Set(sinks.values())) {
-      const closed = sink
-        .close(this.#options.closeDeadlineMs ?? CLOSE_DEADLINE_MS)
-        .finally(() => this.#closing.delete(closed));
-      this.#closing.add(closed);
-    }
+    const closed = closeAll(sinks, this.#options.closeDeadlineMs ?? CLOSE_DEADLINE_MS).finally(() =>
+      this.#closing.delete(closed),
+    );
+    this.#closing.add(closed);
   }
 
   #open(locations: LogLocations): ReadonlyMap<LogName, Sink> {
@@ -156,6 +154,14 @@ class OpenLogs implements MonitorLogs {
         ),
     });
   }
+}
+
+/** The error and warning logs close last, because they report the failures and lost lines of the others. */
+async function closeAll(sinks: ReadonlyMap<LogName, Sink>, deadlineMs: number): Promise<void> {
+  const endMs = performance.now() + deadlineMs;
+  const last = [sinks.get('error'), sinks.get('warning')];
+  for (const sink of [...new Set(sinks.values())].sort((a, b) => last.indexOf(a) - last.indexOf(b)))
+    await sink.close(Math.max(0, endMs - performance.now()));
 }
 
 /** One open file, and the logs that go there. */
