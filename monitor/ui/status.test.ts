@@ -32,7 +32,7 @@ const cases: [
   [{ protection: { kept: 4, held: 0, outliers: 1 } }, {}, 'warn 4 kept · 1 with 5xx · cdn'],
   [{ unconfirmed: 6 }, {}, 'warn 6 unconfirmed · cdn'],
   [{}, { servicesDown: 1 }, 'bad 1 service down · cdn'],
-  [{ quorumProblem: 'too few' }, {}, 'bad no quorum · cdn'],
+  [{ quorumProblem: 'too few' }, {}, 'bad no verdicts · cdn'],
   [{ caches: { ...caches, all: 0 } }, {}, 'warn no caches · cdn'],
   [{ usingDummyTO: true }, {}, 'warn old snapshot · cdn'],
   [{ caches: { ...caches, available: 0, outOfService: 9 } }, {}, 'bad none available · cdn'],

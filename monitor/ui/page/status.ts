@@ -98,7 +98,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
   const full = fullest !== undefined && `${fullest.name} at ${usePercent(fullest.use)}`;
   const isFull = (fullest?.use ?? 0) >= FULL;
   const bad = [
-    quorumProblem !== null && 'no quorum',
+    quorumProblem !== null && 'no verdicts',
     caches.down > 0 && `${count(caches.down)} down`,
     caches.all > 0 && caches.available === 0 && 'none available',
     isFull && full,

@@ -59,7 +59,11 @@ const overview = object({
   startedMs: timeMs('The start of the monitor'),
   nowMs: timeMs("The monitor's clock"),
   closedBecause: nullable(string('Why the monitor is not ready, or null if it is.')),
-  quorumProblem: nullable(string('Why routers get no states, or null if the monitor has its quorum.')),
+  quorumProblem: nullable(
+    string(
+      'Why routers get no states, or null. The monitor lacks its quorum, or knows too little of the CDN.',
+    ),
+  ),
   statPolling: boolean(),
   healthIntervalMs: number(),
   snapshot: nullable(
