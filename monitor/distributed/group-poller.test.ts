@@ -62,7 +62,7 @@ const groupOf = (name: string, members: readonly Member[]): AssignedGroup => ({
 /** A poller that gets its links from `apply`. */
 function linkedPoller(
   t: TestContext,
-  options: Pick<GroupPollerOptions, 'onResult' | 'listen' | 'fetchReport'>,
+  options: Pick<GroupPollerOptions, 'onResult' | 'listen' | 'fetchReport' | 'stretch'>,
 ) {
   const links = linksOf(t);
   const poller = new GroupPoller({
@@ -191,36 +191,58 @@ describe('the members of another group', () => {
   });
 });
 
-it('a regular poll follows an early one that was running at its tick', async (t) => {
-  const requests: { readonly isEarly: boolean; readonly finish: () => void }[] = [];
-  const poller = linkedPoller(t, {
-    onResult: () => {},
-    fetchReport: (group, _member, isEarly) =>
-      new Promise((resolve) => {
-        const finish = (): void =>
-          resolve({ kind: 'report', report, isWhole: !isEarly, sentMs: 0, arrivedMs: 0 });
-        if (group === 'apac') requests.push({ isEarly, finish });
-        else {
-          ticks++;
-          finish();
-        }
-      }),
+describe('while a request to a group is running', () => {
+  /** The members of `apac` answer only when the test says so. Another group answers at once, and so shows the ticks. */
+  function pollSlowGroup(t: TestContext, names: readonly string[], stretch = () => 1) {
+    const requests: { readonly isEarly: boolean; readonly finish: () => void }[] = [];
+    let ticks = 0;
+    const poller = linkedPoller(t, {
+      stretch,
+      onResult: () => {},
+      fetchReport: (group, _member, isEarly) =>
+        new Promise((resolve) => {
+          const finish = (): void =>
+            resolve({ kind: 'report', report, isWhole: !isEarly, sentMs: 0, arrivedMs: 0 });
+          if (group === 'apac') requests.push({ isEarly, finish });
+          else {
+            ticks++;
+            finish();
+          }
+        }),
+    });
+    const groups = Object.entries({ apac: names, clock: ['clock'] }).map(([group, members]) => ({
+      name: groupName(group),
+      cachegroups: [],
+      members: members.map((name) => ({ name: monitorName(name), host: '127.0.0.1', port: 9 })),
+    }));
+    poller.apply(groups, pollOptions);
+    const passTicks = (from = ticks) => until('a tick has found the group busy', () => ticks > from + 3);
+    return { poller, requests, passTicks };
+  }
+
+  it('a regular poll waits for the end of an early one', async (t) => {
+    const { poller, requests, passTicks } = pollSlowGroup(t, ['apac-0']);
+    poller.pollEarly();
+    await passTicks();
+    requests[0]?.finish();
+    // No timer runs before this continues.
+    await Promise.resolve();
+    assert.deepEqual(
+      requests.map(({ isEarly }) => isEarly),
+      [true, false],
+    );
   });
-  let ticks = 0;
-  const members = (name: string) => [{ name: monitorName(name), host: '127.0.0.1', port: 9 }];
-  poller.apply(
-    ['apac', 'clock'].map((name) => ({ name: groupName(name), cachegroups: [], members: members(name) })),
-    pollOptions,
-  );
-  poller.pollEarly();
-  await until('a tick has found the member busy', () => ticks > 3);
-  requests[0]?.finish();
-  // No timer runs before this continues.
-  await Promise.resolve();
-  assert.deepEqual(
-    requests.map(({ isEarly }) => isEarly),
-    [true, false],
-  );
+
+  it('its other members get requests only if this monitor has enough CPU', async (t) => {
+    let stretch = 2;
+    const { poller, requests, passTicks } = pollSlowGroup(t, ['apac-0', 'apac-1'], () => stretch);
+    await until('the first request', () => requests.length > 0);
+    poller.pollEarly();
+    await passTicks();
+    assert.equal(requests.length, 1);
+    stretch = 1;
+    await until('the second request', () => requests.length === 2);
+  });
 });
 
 describe('a member that lacks the route for reports', () => {
