@@ -122,9 +122,9 @@ export class Monitoring {
         if (stays !== undefined) this.combined.reviewMinimums(polled.endMs, stays);
         this.distributed?.memberPolled(polled);
       },
-      onCaches: (peer, caches, timeMs) => {
+      onCaches: (peer, caches, timeMs, sentMs) => {
         this.states.adoptHoldsOf(caches);
-        this.distributed?.memberReported(peer, caches, timeMs);
+        this.distributed?.memberReported(peer, caches, timeMs, sentMs);
       },
       onEtag: (peer, etag, timeMs) => {
         // In distributed mode, reports have the start and the version.

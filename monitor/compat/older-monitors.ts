@@ -66,12 +66,7 @@ export class OlderMonitors {
   }
 
   /** Records the verdicts of one monitor, or with an empty name those of a whole group. They date from the request. */
-  receive(
-    group: GroupName,
-    name: string,
-    verdicts: ReadonlyMap<CacheName, PeerOpinion>,
-    atMs = this.#options.now(),
-  ): void {
+  receive(group: GroupName, name: string, verdicts: ReadonlyMap<CacheName, PeerOpinion>, atMs: number): void {
     const { observers, caches, now, onChange } = this.#options;
     const observer = observers.get(group, name, true);
     observer.heardMs = atMs;
@@ -140,6 +135,7 @@ export class OlderMonitors {
 
   #ask(group: GroupName, address: Address, done: () => void): void {
     const { observers, caches, opinions, now, wallNow } = this.#options;
+    const pollDeadlineMs = now() + address.cache.timeoutMs;
     opinions.ask(group, address, (opinion) => {
       done();
       if (opinion === null) return caches.review([address.cache], now());
@@ -156,16 +152,9 @@ export class OlderMonitors {
         ipv6Available: isHealthy && (address.family === 'ipv6' || ipv6Available),
         cause: parseStatusText(isReached ? `REPORTED - ${reason}` : reason),
       };
-      if (
-        this.#add(address, {
-          observer,
-          result,
-          verdict,
-          isScheduled: false,
-          lastPollMs: wallNow(),
-          atMs: now(),
-        })
-      )
+      // The opinion may have waited in a socket while this monitor was paused.
+      const atMs = Math.min(now(), pollDeadlineMs);
+      if (this.#add(address, { observer, result, verdict, isScheduled: false, lastPollMs: wallNow(), atMs }))
         this.#options.onChange();
       caches.review([address.cache], now());
     });

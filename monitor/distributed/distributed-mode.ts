@@ -221,9 +221,9 @@ export class DistributedMode {
   }
 
   /** Records the caches that a member of this monitor's group reports. */
-  memberReported(name: MonitorName, caches: PeerAnswer['caches'], timeMs: number): void {
+  memberReported(name: MonitorName, caches: PeerAnswer['caches'], timeMs: number, sentMs: number): void {
     const group = this.#assignment?.document.group;
-    if (group !== undefined && this.isOlder(name)) this.verdicts.older.receive(group, name, caches);
+    if (group !== undefined && this.isOlder(name)) this.verdicts.older.receive(group, name, caches, sentMs);
     if (this.ownership.recordReport({ kind: 'member', name }, caches.keys(), timeMs))
       this.#ownershipChanged();
   }
@@ -289,7 +289,7 @@ export class DistributedMode {
   hasOwnVerdict(cache: CacheName): boolean {
     const state = this.#options.states.get(cache);
     if (state === undefined || !hasOwnVerdict(state) || !isKnown(state)) return false;
-    return !this.isUnknown(cache) && !this.verdicts.isBlindToOlder(cache);
+    return !this.isUnknown(cache) && !this.verdicts.cannotMeasureOlderFinding(cache);
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */

@@ -34,8 +34,13 @@ export interface PeeringOptions extends Pick<PeerPollerOptions, 'sendsReports'> 
   readonly onChange: (change: PeerChange, timeMs: number) => void;
   /** Called with every result, after `onChange`. */
   readonly onResult: (polled: PolledPeer<MonitorName>) => void;
-  /** Called with the caches in each valid answer, after `onResult`. */
-  readonly onCaches?: (peer: MonitorName, caches: PeerAnswer['caches'], timeMs: number) => void;
+  /** Called with the caches in each valid answer, after `onResult`. `sentMs` is the monotonic time of the request. */
+  readonly onCaches?: (
+    peer: MonitorName,
+    caches: PeerAnswer['caches'],
+    timeMs: number,
+    sentMs: number,
+  ) => void;
   /** Called with the `ETag` header of each answer, before `onChange`. */
   readonly onEtag?: (peer: MonitorName, etag: string, timeMs: number) => void;
   readonly onNews?: OnNews;
@@ -138,7 +143,8 @@ export class Peering {
       if (result.outcome.kind === 'answer') this.#poller.reconnect(peer);
       return;
     }
-    this.#onCaches?.(peer, polled.outcome.answer.caches, polled.endMs);
+    const sentMs = polled.monotonicMs - result.durationMs;
+    this.#onCaches?.(peer, polled.outcome.answer.caches, polled.endMs, sentMs);
   }
 
   /** Drops the answers of peers that are too old. */

@@ -1,12 +1,13 @@
 /** Finds out when a monitor knows too little of the CDN to answer routers. See "Cut off from the caches" in docs/distributed.md. */
 
+import { CatchUp } from './catch-up.ts';
 import { isFailingOn } from './deputies.ts';
 import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address, ObservedCache } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { Knowledge } from './reports.ts';
-import { catchUpMs, type VerdictRules } from './timing.ts';
+import type { VerdictRules } from './timing.ts';
 
 /** The uplink works if one in this many cachegroups answers. With no more than these, any answer shows that. */
 const ONE_IN = 3;
@@ -28,12 +29,12 @@ export class Blindness {
   reason: string | null = null;
   readonly #network: OwnNetwork;
   readonly #knowledge: () => Knowledge;
+  readonly #catchUp = new CatchUp((beganByMs) => this.#knowledge().caches.awaitsChecks(beganByMs));
   /** It visits every cache, so it is computed only on demand, and at most once per tick. */
   #live: readonly LiveCachegroup[] | null = null;
-  /** The last times at which the uplink seemed lost, another group or site was heard, and this monitor was blind. */
+  /** The last times at which the uplink seemed lost, and at which another group or site was heard. */
   #uplinkLostMs = NEVER;
   #heardMs = NEVER;
-  #blindMs = NEVER;
 
   constructor(network: OwnNetwork, knowledge: () => Knowledge) {
     this.#network = network;
@@ -56,11 +57,8 @@ export class Blindness {
     const reason = this.#reviewIsolation(nowMs) ?? uplink;
     if (reason !== null) {
       this.reason = reason;
-      this.#blindMs = nowMs;
-    }
-    const untilMs = this.#blindMs + catchUpMs(rules);
-    if (this.reason !== null && nowMs >= untilMs && !this.#knowledge().caches.awaitsChecks(untilMs))
-      this.reason = null;
+      this.#catchUp.restart(rules, nowMs);
+    } else if (!this.#catchUp.isRunning(nowMs)) this.reason = null;
   }
 
   #hasUplinkSince(fromMs: number): boolean {

@@ -15,7 +15,7 @@ import { CheckRequests } from './check-requests.ts';
 import { Checker } from './checker.ts';
 import { Checks } from './checks.ts';
 import { NewestStatuses } from './newest-statuses.ts';
-import { isAnswer, isBlindTo, NEVER, type Observer } from './observation.ts';
+import { cannotMeasure, isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address, CachePolling } from './observed-cache.ts';
 import { ObservedCaches } from './observed-caches.ts';
 import { Observers } from './observers.ts';
@@ -242,9 +242,10 @@ export class CdnVerdicts implements PollReview {
   }
 
   /** Returns true if an older monitor's finding decides, and this monitor's polls cannot measure it yet. */
-  isBlindToOlder(cache: CacheName): boolean {
+  cannotMeasureOlderFinding(cache: CacheName): boolean {
     return (this.#caches.get(cache)?.addresses ?? []).some(
-      ({ own, decision: { by } }) => own !== null && by !== null && isOlderVerdict(by) && isBlindTo(own, by),
+      ({ own, decision: { by } }) =>
+        own !== null && by !== null && isOlderVerdict(by) && cannotMeasure(own, by),
     );
   }
 

@@ -1,7 +1,7 @@
 import { described } from '../../health/findings.ts';
 import { DOWN } from '../../health/verdict.ts';
 import { isFailingOn } from './deputies.ts';
-import { isAnswer, isServing, type Observation } from './observation.ts';
+import { isAnswer, isServing, NEVER, type Observation } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
 
@@ -31,15 +31,16 @@ export class DeadCachegroups {
 
   /** Returns the failure that stands for the whole cachegroup of an address, or null if there is none yet. */
   failureFor(address: Address, nowMs: number): Observation | null {
-    const deaths = address.needsChecks ? this.#deaths.get(address.path) : undefined;
-    if (deaths?.size !== SAMPLE_CACHES) return null;
-    const [failure] = [...deaths.values()] as [Observation];
+    return nowMs >= this.dueMs(address) ? this.#sampleFor(address) : null;
+  }
+
+  /** Returns the time from which that failure decides the address, or infinity if there is none. */
+  dueMs(address: Address): number {
+    const failure = this.#sampleFor(address);
+    if (failure === null) return Number.POSITIVE_INFINITY;
+    if (address.observations.some((one) => one.isScheduled && one.isConfirmed)) return NEVER;
     // Errors come back faster than answers, so a cache that has failed no poller gets the time for two checks.
-    const dueMs = (failure.sinceMs ?? failure.atMs) + 2 * address.cache.timeoutMs;
-    if (nowMs >= dueMs || address.observations.some((one) => one.isScheduled && one.isConfirmed))
-      return failure;
-    address.reviewAt(dueMs, dueMs, nowMs);
-    return null;
+    return (failure.sinceMs ?? failure.atMs) + 2 * address.cache.timeoutMs;
   }
 
   /** Returns the paths that have died or come back since the last call. */
@@ -55,6 +56,11 @@ export class DeadCachegroups {
       changes.add(path);
     }
     return changes;
+  }
+
+  #sampleFor({ needsChecks, path }: Address): Observation | null {
+    const deaths = needsChecks ? this.#deaths.get(path) : undefined;
+    return deaths?.size === SAMPLE_CACHES ? (deaths.values().next().value ?? null) : null;
   }
 
   #isUnrefuted({ observer, sinceMs, atMs }: Observation, path: string): boolean {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
-import { cacheName } from '../../../common/ids.ts';
+import { describe, it, mock } from 'node:test';
+import { cacheName, groupName } from '../../../common/ids.ts';
+import { OlderMonitors, type SecondOpinions } from '../../compat/older-monitors.ts';
 import { askAll } from '../testing/router.ts';
 import {
   assertDown,
@@ -14,6 +15,7 @@ import {
   started,
 } from '../testing/scenarios.ts';
 import { type CdnOptions, FIRST_SNAPSHOT, SimulatedCdn } from '../testing/simulated-cdn.ts';
+import type { Knowledge } from './reports.ts';
 
 const cdnOf = (options: Partial<CdnOptions> = {}): Promise<SimulatedCdn> =>
   started(new SimulatedCdn({ groups: GROUPS, ...options }));
@@ -213,4 +215,50 @@ it("/publish/DistributedPeerStates has the other group's verdict", async () => {
   const [answer] = await askAll(cdn, cdn.alive.slice(-1), '/publish/DistributedPeerStates');
   const { a } = JSON.parse(answer?.body ?? '').peers;
   assert.deepEqual([a['a1-0'][0].value, a['a2-0'][0].value], [false, true]);
+});
+
+describe('the late news of an older monitor keeps its age', () => {
+  const addressIn = ({ caches }: Knowledge, name: string) =>
+    caches.get(cacheName(name))?.addresses[0] ?? assert.fail();
+
+  it('if it is the verdict of a member', async () => {
+    const groups = { ...GROUPS, a: { ...GROUPS.a, members: 2 } };
+    const cdn = new SimulatedCdn({ groups, modes: { 'a-1': 'go' } });
+    cdn.roundTripMs = () => 600;
+    await started(cdn);
+    for (let ms = 0; ms < 6000; ms += 100) {
+      (await cdn.run(100)).alive[0]?.read(({ verdicts: { knowledge } }) => {
+        const verdict = addressIn(knowledge, 'a1-0').observations.find(
+          ({ observer }) => observer.name === 'a-1',
+        );
+        const ageMs = knowledge.self.heardMs - (verdict ?? assert.fail()).atMs;
+        assert.ok(ageMs >= 400, `it seems ${ageMs} ms old`);
+      });
+    }
+  });
+
+  it('if it is a second opinion', async () => {
+    const { alive, rules } = await cdnOf();
+    (alive[0] ?? assert.fail()).read(({ verdicts: { knowledge } }) => {
+      const [address, askedMs] = [addressIn(knowledge, 'a1-0'), knowledge.self.heardMs];
+      let nowMs = askedMs;
+      const ask = mock.fn<SecondOpinions['ask']>();
+      const older = new OlderMonitors({
+        ...knowledge,
+        self: () => knowledge.self,
+        ownersOf: () => [],
+        opinions: { groups: () => [groupName('older')], ask },
+        canCheck: () => true,
+        now: () => nowMs,
+        wallNow: Date.now,
+        onChange: () => {},
+      });
+      older.receive(groupName('older'), '', new Map(), askedMs);
+      older.ask([{ address, sinceMs: askedMs, isRepeated: false }], rules.intervalMs, askedMs);
+      nowMs += 8000;
+      ask.mock.calls[0]?.arguments[2]({ isHealthy: true, isReached: true, reason: '' });
+      const opinion = address.observations.find(({ observer }) => observer.isOlder);
+      assert.equal(opinion?.atMs, askedMs + rules.timeoutMs);
+    });
+  });
 });

@@ -79,7 +79,10 @@ export const isSlow = ({ result, verdict }: Observation): boolean =>
   result === 'unhealthy' && findingsOf(verdict.cause).isOnlySlow === true;
 
 /** Returns true if a healthy answer cannot tell whether an earlier finding still holds. */
-export function isBlindTo({ result, isScheduled, lacks }: Observation, finding: Observation | null): boolean {
+export function cannotMeasure(
+  { result, isScheduled, lacks }: Observation,
+  finding: Observation | null,
+): boolean {
   if (result !== 'healthy' || finding?.result !== 'unhealthy') return false;
   const { needs } = findingsOf(finding.verdict.cause);
   return needs !== undefined && (!isScheduled || lacks?.includes(needs) === true);

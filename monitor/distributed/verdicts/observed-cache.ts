@@ -6,7 +6,7 @@ import { isSameMachine } from '../../health/monitored-cache.ts';
 import { levelOver } from '../../health/overload.ts';
 import { sameVerdict } from '../../health/verdict.ts';
 import type { Observer } from './observation.ts';
-import { isAnswer, isBlindTo, isServing, isSlow, NEVER, type Observation } from './observation.ts';
+import { cannotMeasure, isAnswer, isServing, isSlow, NEVER, type Observation } from './observation.ts';
 import { pathKey } from './observers.ts';
 import type { Decision } from './rule.ts';
 import { TIME_TOLERANCE_MS } from './rule.ts';
@@ -135,7 +135,7 @@ export class Address {
     if (
       last === null ||
       offered.atMs > last.atMs + CLEARLY_NEWER_MS ||
-      (offered.atMs > this.#measuredMs && isBlindTo(last, offered))
+      (offered.atMs > this.#measuredMs && cannotMeasure(last, offered))
     )
       this.keepLastState(offered);
   }

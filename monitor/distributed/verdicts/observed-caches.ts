@@ -254,6 +254,8 @@ export class ObservedCaches {
   }
 
   #decide(address: Address, rules: VerdictRules, nowMs: number): void {
+    const deadMs = this.#dead.dueMs(address);
+    if (nowMs < deadMs) address.reviewMs = Math.min(address.reviewMs, deadMs);
     let facts = this.#factsOf(address, rules, nowMs);
     this.#waits.update(address, facts, rules, nowMs);
     if (facts.isOverdue !== address.isOverdue(nowMs)) facts = { ...facts, isOverdue: !facts.isOverdue };

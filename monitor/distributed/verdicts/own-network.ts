@@ -3,8 +3,9 @@ import { getOrCreate } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
 import { reachedCache } from '../../pipeline/poll-review.ts';
+import { type AwaitsChecks, CatchUp } from './catch-up.ts';
 import { NEVER } from './observation.ts';
-import { catchUpMs, maxSilenceMs, type VerdictRules } from './timing.ts';
+import { maxSilenceMs, type VerdictRules } from './timing.ts';
 
 /** The recent moments at which something worked. */
 class Moments {
@@ -66,12 +67,10 @@ export class OwnNetwork {
   readonly #askedMs = new Map<GroupName, number>();
   /** The last response of a cache to any monitor that is heard. */
   #reachedMs = NEVER;
-  #catchUpUntilMs = NEVER;
-  readonly #awaitsChecks: (beganByMs: number) => boolean;
+  readonly #catchUp: CatchUp;
 
-  /** @param awaitsChecks returns true if a wait for checks that began by this time still keeps a last state */
-  constructor(awaitsChecks: (beganByMs: number) => boolean) {
-    this.#awaitsChecks = awaitsChecks;
+  constructor(awaitsChecks: AwaitsChecks) {
+    this.#catchUp = new CatchUp(awaitsChecks);
   }
 
   configure(rules: VerdictRules, otherGroups: number, usesNetwork: boolean, nowMs: number): void {
@@ -113,8 +112,7 @@ export class OwnNetwork {
   cachesReached(timeMs: number, nowMs: number): void {
     const wasCutOff = this.#reachedMs > NEVER && this.#silenceReason(nowMs) !== null;
     this.#reachedMs = Math.max(this.#reachedMs, timeMs);
-    if (wasCutOff && this.#silenceReason(nowMs) === null)
-      this.#catchUpUntilMs = nowMs + catchUpMs(this.#rules);
+    if (wasCutOff && this.#silenceReason(nowMs) === null) this.#catchUp.restart(this.#rules, nowMs);
   }
 
   /** Records a response of another group, whose first byte arrived at `arrivedMs`. */
@@ -230,13 +228,9 @@ export class OwnNetwork {
 
   /** Returns why this monitor must not serve verdicts now, or null if it may. */
   cutOffReason(nowMs: number): string | null {
-    const untilMs = this.#catchUpUntilMs;
-    // A last state may be from before the outage.
-    const isCatchingUp = nowMs < untilMs || (untilMs > NEVER && this.#awaitsChecks(untilMs));
-    if (!isCatchingUp) this.#catchUpUntilMs = NEVER;
     return (
       this.#silenceReason(nowMs) ??
-      (isCatchingUp
+      (this.#catchUp.isRunning(nowMs)
         ? 'caches answer again, but this monitor has not yet asked all of them and all groups'
         : null)
     );

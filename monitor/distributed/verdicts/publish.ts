@@ -7,7 +7,7 @@ import type { CacheStates } from '../../health/cache-states.ts';
 import { hasSameFamilies } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import { isUnpolled } from './families.ts';
-import { isAnswer, isBlindTo, isSlow, type Observer } from './observation.ts';
+import { cannotMeasure, isAnswer, isSlow, type Observer } from './observation.ts';
 import type { ObservedCache } from './observed-cache.ts';
 import { type AddressVerdict, cacheVerdict, unreachedVerdict } from './published-verdict.ts';
 import type { Decision } from './rule.ts';
@@ -88,7 +88,7 @@ const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): bo
   (hasOwnFailure(cache) ||
     parts.some(
       ({ address: { own }, by, upFrom }) =>
-        upFrom !== null || (own !== null && (isSlow(own) || isBlindTo(own, by))),
+        upFrom !== null || (own !== null && (isSlow(own) || cannotMeasure(own, by))),
     ));
 
 function upFromOf(parts: readonly AddressVerdict[]): CacheState['upFrom'] {

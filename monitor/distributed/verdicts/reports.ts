@@ -6,7 +6,7 @@ import { isOlderVerdict, type OlderMonitors } from '../../compat/older-monitors.
 import { parseStatusText } from '../../compat/status-texts.ts';
 import { described } from '../../health/findings.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
-import { isBlindTo, NEVER, type Observation, type Observer } from './observation.ts';
+import { cannotMeasure, NEVER, type Observation, type Observer } from './observation.ts';
 import type { ObservedCache } from './observed-cache.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import type { Observers } from './observers.ts';
@@ -124,7 +124,7 @@ export function mergeReport(
     const isKnown =
       result === 'failed'
         ? one.isConfirmed && observers.isWitness(observer, address.path)
-        : !isBlindTo(one, address.last);
+        : !cannotMeasure(one, address.last);
     const known = polled.get(cache.name);
     polled.set(cache.name, { isKnown: isKnown || known?.isKnown === true, best: better(one, known?.best) });
   };

@@ -6,7 +6,14 @@ import type { HealthProtocol } from '../../config/settings.ts';
 import { findingsOf } from '../../health/findings.ts';
 import type { Level } from '../../health/overload.ts';
 import { FAILED, isOverload, OVERLOADED, PASSED } from '../../health/overload.ts';
-import { isAnswer, isBlindTo, isServing, isSlow, type Observation, type Observer } from './observation.ts';
+import {
+  cannotMeasure,
+  isAnswer,
+  isServing,
+  isSlow,
+  type Observation,
+  type Observer,
+} from './observation.ts';
 
 /** Everything that the verdict on one cache over one IP family depends on. */
 export interface Facts {
@@ -186,5 +193,5 @@ function haveAllFailed({ observations, answeredMs, awaited }: Facts): boolean {
 }
 
 const cannotLift = (answer: Observation, finding: Observation, { overloadsSinceMs }: Facts): boolean =>
-  isBlindTo(answer, finding) &&
+  cannotMeasure(answer, finding) &&
   (answer.observer.takesOver || (finding.isScheduled && finding.atMs > overloadsSinceMs));

@@ -68,10 +68,6 @@ export const missedReportsMs = (
   Math.max(peerIntervalMs, stretch * MIN_DELAY_MS) +
   Math.max(2 * roundTripMs, TIME_TOLERANCE_MS);
 
-/** Returns the time in which a monitor that was cut off asks all its caches and all groups again. */
-export const catchUpMs = (rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'>): number =>
-  rules.intervalMs + Math.min(rules.peerIntervalMs, rules.intervalMs);
-
 /** Returns how long a cache may go without its first report before others check it. */
 export function firstReportMs({ groupFailoverMs, peerIntervalMs }: VerdictRules, stretch: number): number {
   // A monitor that starts short of CPU cannot tell a dead group from one that it has not heard yet.
