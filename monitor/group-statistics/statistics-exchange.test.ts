@@ -109,7 +109,7 @@ async function exchangeWith(
       polledBy: () => [],
       restsOnAnswer: () => false,
       hasDiedUnpolled: () => false,
-      hasLostOwnPath: () => false,
+      reliesOnOthers: () => false,
     },
     hasGroupVerdict: () => true,
     groupOf: () => 'own',

@@ -28,7 +28,7 @@ export interface Observed {
   polledBy(groups: readonly GroupName[]): readonly CachegroupName[];
   restsOnAnswer(cache: CacheName): boolean;
   hasDiedUnpolled(cache: CacheName): boolean;
-  hasLostOwnPath(): boolean;
+  reliesOnOthers(): boolean;
 }
 
 export interface StatisticsExchangeOptions {
@@ -167,7 +167,7 @@ export class StatisticsExchange implements OtherMonitors {
     const { target, options, transfers } = source;
     const nowMs = monotonicNow();
     this.#expire(nowMs - 2 * this.#renewalMs(options) - options.timeoutMs, nowMs);
-    if (this.#isStandby(target) && !this.#options.observed.hasLostOwnPath()) return;
+    if (this.#isStandby(target) && !this.#options.observed.reliesOnOthers()) return;
     if (!this.#awaitedMs.has(target.name)) this.#awaitedMs.set(target.name, nowMs + MAX_WAIT_MS);
     // A second transfer would slow down the first. One that has stalled goes on beside it.
     const isBusy = [...transfers].some(({ dataMs }) => nowMs - dataMs < options.timeoutMs);
@@ -175,7 +175,7 @@ export class StatisticsExchange implements OtherMonitors {
     void this.#poll(source).catch(this.#options.onFault);
   }
 
-  /** A member that polls the same caches as this monitor is needed only after a lost path. */
+  /** A member that polls the same caches as this monitor is needed only after a lost path, or in a handover. */
   #isStandby({ kind }: Link): boolean {
     return kind === 'member' && this.#document?.redundancy === 'All';
   }

@@ -6,6 +6,7 @@ import { READ_MS, Router } from './router.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import { Truth } from './truth.ts';
 import { type Harm, WEAKNESSES } from './weaknesses.ts';
+import type { Rules } from './world.ts';
 
 const START_MS = 24_000;
 
@@ -60,14 +61,20 @@ async function play(outage: RandomOutage): Promise<readonly Score[]> {
   return all;
 }
 
-function allowance(harm: Harm, groups: Score, legacy: Score): number {
+/** @param before the score of the groups in the phase before */
+function allowance(harm: Harm, groups: Score, legacy: Score, before: Score, rules: Rules): number {
   if (harm === 'changes') return EXTRA_CHANGES + Number(legacy.changes === 0);
   // A weakness may have left a wrong state, which lasts until a monitor has started.
   if (groups.wasUsed !== legacy.wasUsed && groups.phase === 'repair') return 2 * NEWS_S;
+  // A router that has avoided a cache before its death does not show the time that `health.fall` takes.
+  if (harm === 'deadUsed')
+    return NEWS_S + (legacy.wasUsed ? 0 : (((rules.protection.fall ?? 1) - 1) * rules.intervalMs) / 1000);
+  // A minimum stops keeping a cache once its neighbours pass, which may be before its own next poll.
+  const mayBeKept =
+    rules.protection.minPercent !== undefined &&
+    (!before.isReached || before.weaknesses.some(({ harms }) => harms.includes(harm)));
   // No news is needed to keep using a healthy cache.
-  return harm === 'healthyAvoided' && groups.wasUsed && groups.isReached && legacy.healthyAvoided === 0
-    ? 0
-    : NEWS_S;
+  return groups.wasUsed && groups.isReached && !mayBeKept && legacy.healthyAvoided === 0 ? 0 : NEWS_S;
 }
 
 /** Fails where groups are worse, unless a known weakness explains it. Returns the totals of both routers. */
@@ -79,12 +86,15 @@ export async function compareWithLegacy(
   const legacyScores = await play(new RandomOutage(seed, 'legacy'));
   const totals = new Map<string, number>();
   const count = (what: string, amount: number): unknown => totals.set(what, (totals.get(what) ?? 0) + amount);
-  for (const [index, groups] of (await play(outage)).entries()) {
+  const { caches, rules } = outage.cdn;
+  const scores = await play(outage);
+  for (const [index, groups] of scores.entries()) {
+    const before = scores[index - caches.length] ?? groups;
     const legacy = legacyScores[index] as Score;
     for (const harm of Object.keys(LABELS) as Harm[]) {
       count(`${LABELS[harm]}, groups`, groups[harm]);
       count(`${LABELS[harm]}, legacy mode`, legacy[harm]);
-      if (groups[harm] <= legacy[harm] + allowance(harm, groups, legacy)) continue;
+      if (groups[harm] <= legacy[harm] + allowance(harm, groups, legacy, before, rules)) continue;
       const { cache, phase, weaknesses } = groups;
       const known = weaknesses.find(({ harms }) => harms.includes(harm));
       const text = `${cache.name} in the ${phase}: ${groups[harm]} ${LABELS[harm]}, and ${legacy[harm]} in legacy mode`;

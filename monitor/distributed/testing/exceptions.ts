@@ -59,7 +59,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     reason:
       'The monitor has missed a snapshot. Others pass on only its statuses, and only in distributed mode.',
     applies: ({ cdn, monitor, reference, heard, cache }) => {
-      const isCurrent = (one: SimulatedMonitor): boolean => cdn.snapshotOf(one) === cdn.snapshotOf(reference);
+      // A snapshot that is held back cannot bring the status of a cache that it lacks.
+      const isOutdated = (one: SimulatedMonitor): boolean =>
+        one.monitoring.applied?.snapshot.heldBack?.caches.includes(cache.name) === false &&
+        recordOf(one, cache) !== recordOf(reference, cache);
+      const isCurrent = (one: SimulatedMonitor): boolean =>
+        cdn.snapshotOf(one) === cdn.snapshotOf(reference) && !isOutdated(one);
       if (isCurrent(monitor) || recordOf(monitor, cache) === recordOf(reference, cache)) return false;
       const isTold = heard.some((one) => one.mode === 'distributed' && isCurrent(one));
       return !isTold || monitor.mode !== 'distributed' || cache.cachegroup !== cache.firstCachegroup;
@@ -228,8 +233,13 @@ function canMeasure(poller: SimulatedMonitor, comparison: Comparison): boolean {
   const responding = new Set(truth.responding(poller, family).map(({ cachegroup }) => cachegroup));
   if (responding.has(cache.cachegroup)) return true;
   // The whole cachegroup fails, which is also what a firewall or a broken uplink looks like.
+  const seemsWithoutEgress =
+    cache.site !== poller.group &&
+    truth.responding(poller, family).every(({ site }) => site === poller.group) &&
+    cdn.alive.some((other) => cdn.canConnect(other, poller) && !cdn.canConnect(poller, other));
   const hasNetwork =
-    2 * responding.size > new Set(cdn.caches.map(({ cachegroup }) => cachegroup)).size ||
+    (2 * responding.size > new Set(cdn.caches.map(({ cachegroup }) => cachegroup)).size &&
+      !seemsWithoutEgress) ||
     (responding.size > 0 && truth.heardBy(poller).some(({ group }) => group !== poller.group));
   const isNew = cdn.monitors.every(({ answeredMs }) => !answeredMs.has(cache.cachegroup));
   return (

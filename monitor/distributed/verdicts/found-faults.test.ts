@@ -39,6 +39,14 @@ testSeeds(
     1742190759,
     // The old ADMIN_DOWN of a legacy monitor decides an IP family that the owner does not poll.
     910011,
+    // A member that restarts during a handover misses the traffic of the caches that the other members still poll.
+    895085,
+    // A cache that has moved and is not running stays up, because its owner cannot confirm its own network.
+    895096,
+    // The simulation expects a status from a held snapshot that lacks the cache.
+    895017,
+    // The simulation expects a verdict from a group that sees the same as if it could not connect out.
+    895066,
   ],
 );
 
@@ -75,6 +83,10 @@ testSeeds(
     147,
     // A cut-off site with most of the caches keeps answering.
     257,
+    // The simulation compares the time of a death with a router that had avoided the cache already.
+    895052, 895101,
+    // The simulation expects a minimum to keep a slow cache after its neighbours have recovered.
+    895081, 895186,
   ],
 );
 

@@ -1,7 +1,7 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import type { CacheState } from '../../health/cache-state.ts';
+import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
 import { DeadCachegroups } from './dead-cachegroups.ts';
@@ -111,11 +111,16 @@ export class ObservedCaches {
     );
   }
 
-  /** Returns true if this monitor keeps failing to poll any cache that answers another. */
-  hasLostOwnPath(): boolean {
-    for (const { addresses } of this.#caches.values())
-      if (addresses.some(({ own, lostPaths }) => own !== null && lostPaths.includes(own))) return true;
-    return false;
+  /** Returns true if a cache of this group answers another monitor, while this one keeps failing or does not poll it. */
+  reliesOnOthers(): boolean {
+    const { group } = this.#options.self();
+    const isGroupsPoll = (one: Observation): boolean =>
+      one.isScheduled && isAnswer(one) && one.observer.group === group;
+    const isMissed = ({ cache, observations, own, lostPaths }: Address): boolean =>
+      isPolledLocally(cache.state)
+        ? own !== null && lostPaths.includes(own)
+        : observations.some(isGroupsPoll);
+    return [...this.all].some(({ addresses }) => addresses.some(isMissed));
   }
 
   /** Returns a cache's address in a family. It is added if only other monitors poll over that family. */

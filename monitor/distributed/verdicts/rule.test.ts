@@ -224,8 +224,14 @@ describe('rows "unknown" and "no-state"', () => {
   it('have no verdict without a last state', () => assertRow([], { last: null }, 'no-state', null));
   it('take any confirmed failure without a last state', () =>
     assertRow([failed], stranger, 'no-state', failed));
+  const unconfirmed = { ...failed, isConfirmed: false };
   it('ignore an unconfirmed failure', () =>
-    assertRow([{ ...failed, isConfirmed: false }], stranger, 'no-state', null));
+    assertRow([unconfirmed], { ...stranger, answeredMs: NEVER }, 'no-state', null));
+  it('take an unconfirmed failure after the end of a last state, but only from an owner', () => {
+    const moved = { ...stranger, answeredMs: 0 };
+    assertRow([unconfirmed], moved, 'no-state', unconfirmed);
+    assertRow([unconfirmed], { ...moved, isOwner: () => false }, 'no-state', null);
+  });
 });
 
 /** Returns what monitor `self` publishes. */

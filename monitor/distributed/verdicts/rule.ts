@@ -11,6 +11,7 @@ import {
   isAnswer,
   isServing,
   isSlow,
+  NEVER,
   type Observation,
   type Observer,
 } from './observation.ts';
@@ -95,8 +96,14 @@ function firstRule(facts: Facts): Decision {
   const failure = counted ?? failureOverBoth(failures, facts) ?? facts.cachegroupFailure;
   if (failure !== null) return { row: 'down', by: failure };
   if (last !== null) return { row: 'unknown', by: last };
-  return { row: 'no-state', by: failures[0] ?? null };
+  return { row: 'no-state', by: failures[0] ?? failureAfterLastState(facts) ?? null };
 }
+
+/** Once a last state has ended, an owner's failure needs no confirmation. Without a verdict, routers would keep that state. */
+const failureAfterLastState = (facts: Facts): Observation | undefined =>
+  facts.answeredMs > NEVER
+    ? facts.observations.find((one) => !isAnswer(one) && rankOf(one, facts) === OWNER)
+    : undefined;
 
 function byAnswer(answer: Observation, facts: Facts): Decision {
   const { observations, last, isOverdue, awaited } = facts;
