@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cacheName } from '../../../common/ids.ts';
 import { askAll } from '../testing/router.ts';
 import {
   assertDown,
@@ -40,6 +41,23 @@ describe('a monitor that hears no other', () => {
       await keepsDown(await cdn.run(9000), ['a1-0'], 60_000);
       await keepsDown(setEgress(cdn, true), ['a1-0'], 15_000);
       assertDown(cdn, ['a1-0']);
+    });
+  }
+
+  for (const options of [{ protocol: 'pessimistic' }, { secondOpinionMs: 0 }] as const) {
+    it(`has its failing caches checked by the others, with ${JSON.stringify(options)}`, async () => {
+      const groups = { ...GROUPS, b: { members: 1, cachegroups: { b1: 1, b2: 1 } } };
+      const cdn = await setEgress(await cdnOf({ groups, ...options }), false).run(20_000);
+      const others = cdn.alive.filter(({ group }) => group !== 'b');
+      const { pathOf } = cdn;
+      cdn.pathOf = (one, cache, ...rest) =>
+        one.group === 'b' && cache.name === 'b1-0' ? 'silent' : pathOf(one, cache, ...rest);
+      for (const state of ['silent', 'healthy'] as const) {
+        change(cdn, 'b1', { state });
+        await cdn.run(15_000);
+        for (const one of others)
+          assert.equal(one.isAvailable(cacheName('b1-0')), state === 'healthy', state);
+      }
     });
   }
 

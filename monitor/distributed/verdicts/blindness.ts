@@ -116,7 +116,7 @@ export class Blindness {
 const isInService = ({ state }: ObservedCache): boolean => state.monitored.status === 'REPORTED';
 
 const hasOnlyLastState = ({ addresses }: ObservedCache): boolean =>
-  addresses.some(({ decision }) => decision.row === 'unknown') &&
+  addresses.some(({ isUnknown }) => isUnknown) &&
   !addresses.some(({ observations }) => observations.some(isAnswer));
 
 function liveCachegroup(

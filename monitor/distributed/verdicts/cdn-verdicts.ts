@@ -228,8 +228,11 @@ export class CdnVerdicts implements PollReview {
 
   /** Returns true if the verdict on a cache is only its last state, which no monitor can confirm now. */
   isUnknown(cache: CacheName): boolean {
-    const rows = this.#caches.get(cache)?.addresses.map(({ decision }) => decision.row) ?? [];
-    return rows.some((row) => row === 'unknown' || row === 'waiting') && !rows.includes('owner');
+    const addresses = this.#caches.get(cache)?.addresses ?? [];
+    return (
+      addresses.some(({ isUnknown, decision }) => isUnknown || decision.row === 'waiting') &&
+      !addresses.some(({ decision }) => decision.row === 'owner')
+    );
   }
 
   /** Returns true if the verdict on a cache only repeats that of older monitors in other groups. */

@@ -43,6 +43,8 @@ testSeeds(
     895085,
     // A cache that has moved and is not running stays up, because its owner cannot confirm its own network.
     895096,
+    // A monitor that cannot reach a moved cache serves its last state as if it were measured.
+    896041,
     // The simulation expects a status from a held snapshot that lacks the cache.
     895017,
     // The simulation expects a verdict from a group that sees the same as if it could not connect out.
@@ -83,6 +85,8 @@ testSeeds(
     147,
     // A cut-off site with most of the caches keeps answering.
     257,
+    // With `pessimistic`, no monitor checks the dead caches of a site that cannot connect out.
+    896107,
     // The simulation compares the time of a death with a router that had avoided the cache already.
     895052, 895101,
     // The simulation expects a minimum to keep a slow cache after its neighbours have recovered.

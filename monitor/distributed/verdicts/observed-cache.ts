@@ -195,6 +195,14 @@ export class Address {
     return nowMs < this.deadlineMs && (row !== 'down' || by?.observer.isOlder === true);
   }
 
+  /** True if no monitor can confirm what routers get. A last state that has ended is served until there is a new one. */
+  get isUnknown(): boolean {
+    const { row, by } = this.decision;
+    return (
+      row === 'unknown' || (row === 'no-state' && by === null && this.#endedMs > NEVER && this.needsChecks)
+    );
+  }
+
   isOverdue(nowMs: number): boolean {
     return this.doubtMs !== null && nowMs >= this.deadlineMs;
   }

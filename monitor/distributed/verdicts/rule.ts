@@ -9,6 +9,7 @@ import { FAILED, isOverload, OVERLOADED, PASSED } from '../../health/overload.ts
 import {
   cannotMeasure,
   isAnswer,
+  isReliablePoll,
   isServing,
   isSlow,
   NEVER,
@@ -138,7 +139,7 @@ function bestAnswer(facts: Facts): Observation | null {
   const { observations, protocol, usesSecondOpinions } = facts;
   const isOverdue = hasWaited(facts);
   const sign = protocol === 'optimistic' ? 1 : -1;
-  const ignoresChecks = !usesSecondOpinions && observations.some(({ isScheduled }) => isScheduled);
+  const ignoresChecks = !usesSecondOpinions && observations.some(isReliablePoll);
   let best: Observation | null = null;
   for (const one of observations) {
     if (!isAnswer(one) || (ignoresChecks && !one.isScheduled)) continue;

@@ -9,7 +9,7 @@ import {
   silentSinceMs,
 } from './deputies.ts';
 import { hasPoller } from './families.ts';
-import { isSlow, NEVER, type Observation, type Observer } from './observation.ts';
+import { isReliablePoll, isSlow, NEVER, type Observation, type Observer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
 import { type Facts, isConclusive, isOvertaken } from './rule.ts';
@@ -72,9 +72,14 @@ export class Waits {
 
     const lacksReports = this.#reviewReports(address, rules, nowMs);
     if (!address.needsChecks) address.checksSinceMs = nowMs;
+    // Pollers that cannot confirm their failures say no more than silent ones.
+    const lacksProof =
+      rules.groupFailoverMs > 0 &&
+      (address.needsChecks || nowMs - (address.doubtMs ?? nowMs) >= address.cache.timeoutMs) &&
+      !observations.some(isReliablePoll);
     address.needsChecks =
       status === 'REPORTED' &&
-      (hasPoller(address) ? facts.usesSecondOpinions && !hasScheduled : lacksReports);
+      (hasPoller(address) ? (facts.usesSecondOpinions || lacksProof) && !hasScheduled : lacksReports);
   }
 
   /** Returns true if no poller has reported a cache for too long. */
