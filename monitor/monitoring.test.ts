@@ -29,6 +29,7 @@ function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
     },
     settings: () => used,
     secureContext: undefined,
+    fetchSnapshot: () => {},
     logs: createLogs(used.monitor.logs, { onDropped: ignore }),
     statistics: new Statistics(self, ignore),
     notReadyReason: () => null,

@@ -1,11 +1,9 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
-import type { Reach } from '../common/reach.ts';
 import { systemTimers } from '../common/time.ts';
 import type { Family } from '../common/traffic-ops/polling-protocols.ts';
 import { CauseRecorder } from './cause-recorder.ts';
-import { type Settings, shortHostname } from './config/settings.ts';
+import { shortHostname } from './config/settings.ts';
 import { DistributedMode } from './distributed/distributed-mode.ts';
-import type { DistributedOptions } from './distributed/distributed-options.ts';
 import { ExtraPolls } from './distributed/extra-polls.ts';
 import { MissingAssignmentError, markFarTargets } from './distributed/group-plan.ts';
 import { CacheStates } from './health/cache-states.ts';
@@ -14,8 +12,8 @@ import type { AvailabilityEvent } from './health/events.ts';
 import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import { Links } from './links/links.ts';
-import type { MonitorLogs } from './log/logs.ts';
 import { MonitorNews } from './monitor-news.ts';
+import type { MonitoringOptions } from './monitoring-options.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
@@ -26,34 +24,13 @@ import { Peering } from './pipeline/peering.ts';
 import { PollProcessor } from './pipeline/poll-processor.ts';
 import { ProtectionLoop } from './pipeline/protection-loop.ts';
 import { type Plan, type PlanInput, planMonitoring } from './plan.ts';
-import type { ConnectionOptions } from './poll/cache-connection.ts';
 import { EventLoopStalls } from './poll/event-loop-stalls.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
-import { formatUserAgent, type Identity } from './serve/identity.ts';
+import { formatUserAgent } from './serve/identity.ts';
 import type { ServedGroupsView } from './serve/served.ts';
-import type { Statistics } from './stats/statistics.ts';
+import { SnapshotSync } from './snapshot-sync/snapshot-sync.ts';
+import { sampleTrial } from './snapshot-sync/trial-polls.ts';
 import { growIfLarge, scheduleGc } from './v8-tuning.ts';
-
-export interface MonitoringOptions {
-  readonly identity: Identity;
-  readonly settings: () => Settings;
-  readonly secureContext: ConnectionOptions['secureContext'];
-  readonly siteFiles?: DistributedOptions['siteFiles'];
-  readonly logs: MonitorLogs;
-  readonly statistics: Statistics;
-  /** Returns the reason why this monitor is not ready, or null if it is. */
-  readonly notReadyReason: () => string | null;
-  /** Returns a lasting problem with Traffic Ops, or null if there is none. */
-  readonly trafficOpsProblem: () => string | null;
-  /** Returns how the last request to Traffic Ops has ended. */
-  readonly trafficOpsReach: () => Omit<Reach, 'caches' | 'lostFamily'>;
-  readonly onEvent: (event: AvailabilityEvent) => void;
-  /** Called when other monitors should poll this one early. */
-  readonly notifyPeers: () => void;
-  readonly onError: (component: string, message: string) => void;
-  /** Called with internal errors. */
-  readonly onFault: (error: unknown) => void;
-}
 
 /** A snapshot, with the parts of its documents that a plan needs. */
 export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
@@ -77,6 +54,7 @@ export class Monitoring {
   readonly distributed: DistributedMode | null;
   readonly extraPolls: ExtraPolls;
   readonly links: Links;
+  readonly snapshots: SnapshotSync;
   /** Measured only in distributed mode. */
   readonly stalls = new EventLoopStalls(systemTimers);
   readonly #gate: ReadinessGate;
@@ -105,7 +83,10 @@ export class Monitoring {
       () => this.#gate.update(),
       () => this.peering.waitingReason() === null && (this.distributed?.hasAskedGroups ?? true),
     );
+    const snapshots = this.#newSync(userAgent, notifyPeers);
+    this.snapshots = snapshots;
     this.peering = new Peering({
+      snapshots,
       userAgent,
       seed: `${self} peer`,
       sendsReports: (peer) => this.distributed?.isOlder(peer) === false,
@@ -149,6 +130,7 @@ export class Monitoring {
           self,
           userAgent,
           links: this.links,
+          snapshots,
           startedMs: options.identity.startedMs,
           states: this.states,
           minimums: this.combined,
@@ -197,7 +179,7 @@ export class Monitoring {
     });
     this.#gate = new ReadinessGate(
       this.states,
-      () => this.peering.waitingReason() ?? this.distributed?.waitingReason() ?? null,
+      () => this.peering.waitingReason() ?? this.distributed?.waitingReason() ?? snapshots.waitingReason(),
       () => this.distributed?.cutOffReason ?? null,
       notifyPeers,
     );
@@ -295,9 +277,31 @@ export class Monitoring {
     this.polling.stop();
     this.extraPolls.stop();
     this.peering.stop();
+    this.snapshots.stop();
     await this.distributed?.stop();
     await this.links.client.close();
     await this.protectionLoop.stop();
+  }
+
+  #newSync(userAgent: string, notifyPeers: () => void): SnapshotSync {
+    const { settings, secureContext, logs, fetchSnapshot, onFault } = this.#options;
+    const { site, distributedPolling: isDistributed } = settings().monitor;
+    const { links, states, stalls } = this;
+    return new SnapshotSync({
+      ...{ links, states, isDistributed, fetchSnapshot, onFault, log: logs.for('config') },
+      self: site ? `${site.name}/${this.self}` : this.self,
+      trySample: sampleTrial({ userAgent, secureContext, stalls, settings: () => settings().monitor }),
+      awaitsAssignment: () => this.distributed?.sources.waitingReason != null,
+      reportedDateMs: () => this.distributed?.verdicts.statuses.origin?.dateMs,
+      pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
+      stretch: () => stalls.stretch,
+      onChange: () => this.#applyAgain(),
+      onMoved: () => {
+        this.peering.dropOutdated();
+        notifyPeers();
+      },
+      onProgress: () => this.#gate.update(),
+    });
   }
 
   #flagsOf(cache: CacheName): string {
@@ -315,9 +319,10 @@ export class Monitoring {
     const { settings, onError } = this.#options;
     try {
       const { snapshot } = this.#latest;
+      const followed = this.snapshots.follow(snapshot);
       const plan = planMonitoring({
         ...this.#latest,
-        snapshot: this.distributed?.verdicts.statuses.apply(snapshot) ?? snapshot,
+        snapshot: this.distributed?.verdicts.statuses.apply(followed) ?? followed,
         settings: settings().monitor,
         self: this.self,
         hostFamilies: familiesOfHost(),
@@ -344,9 +349,11 @@ export class Monitoring {
     if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
     this.causes.reviewOwnership(nowMs);
     const isShared = this.distributed?.review != null;
-    this.states.apply({ ...health, isShared, polledElsewhere: this.#polledElsewhere }, nowMs);
+    const newNames = this.snapshots.applying(plan);
+    this.states.apply({ ...health, isShared, newNames, polledElsewhere: this.#polledElsewhere }, nowMs);
     this.peering.apply(peers);
     if (groups !== null) this.distributed?.apply(groups, groups.verdicts);
+    this.snapshots.connect(plan);
     const warnings = this.#applyPolls(caches, targets);
     this.extraPolls.apply(caches);
     // This recounts the delivery services, so the statistics must have their config by now.

@@ -11,12 +11,14 @@ import { openCdnFile } from './config/open-cdn-file.ts';
 import { cdnFileName, type MonitorSettings, type Settings, shortHostname } from './config/settings.ts';
 import type { ReceivedSnapshot } from './monitoring.ts';
 
+export type TrialOptions = Pick<TrafficOpsFeedOptions, 'trial' | 'needsNewSettings' | 'isReleased'>;
+
 export interface SnapshotsOptions {
   readonly settings: () => Settings;
   readonly userAgent: string;
   readonly log: Log;
   readonly onSnapshot: (received: ReceivedSnapshot) => void;
-  readonly trial?: TrafficOpsFeedOptions['trial'];
+  readonly trials: TrialOptions;
   readonly onFeedEvent?: TrafficOpsFeedOptions['onEvent'];
 }
 
@@ -32,12 +34,13 @@ export class Snapshots {
 
   /** How the last request to Traffic Ops has ended, for the operator. */
   get reach(): Omit<Reach, 'caches' | 'lostFamily'> {
-    const { status, triedSettings } = this.feed;
+    const { status, triedSettings, snapshotId } = this.feed;
     const { lastError, trafficOpsReachable, isRejecting = false } = status;
     return {
       trafficOpsProblem: lastError ?? (trafficOpsReachable ? null : 'it has not answered yet'),
       isSnapshotRejected: isRejecting,
       triedSettings,
+      snapshotId,
     };
   }
 
@@ -56,11 +59,11 @@ export class Snapshots {
   }
 
   #feedOptions(): TrafficOpsFeedOptions {
-    const { settings, userAgent, log, trial, onFeedEvent } = this.#options;
+    const { settings, userAgent, log, trials, onFeedEvent } = this.#options;
     return buildFeedOptions(settings(), {
       userAgent,
       log,
-      trial,
+      ...trials,
       onSnapshot: (snapshot) => this.#receive(snapshot),
       onEvent: onFeedEvent,
     });
@@ -70,7 +73,7 @@ export class Snapshots {
 /** Returns the options of the Traffic Ops feed for these settings. */
 export function buildFeedOptions(
   { monitor, ops }: Settings,
-  rest: Pick<TrafficOpsFeedOptions, 'userAgent' | 'log' | 'trial' | 'onSnapshot' | 'onEvent'>,
+  rest: Pick<TrafficOpsFeedOptions, 'userAgent' | 'log' | 'onSnapshot' | 'onEvent'> & TrialOptions,
 ): TrafficOpsFeedOptions {
   return {
     ...rest,

@@ -7,11 +7,9 @@ import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { cdnFileName, keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
 import { CertificateFiles } from './distributed/sites/certificate-files.ts';
-import { isPolledLocally } from './health/cache-state.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Monitoring } from './monitoring.ts';
-import { snapshotTrial } from './pipeline/snapshot-trial.ts';
 import { ChangeNotifications, SITE_RECENT_MS } from './serve/change-notifications.ts';
 import { EventStream } from './serve/events.ts';
 import { readStaticPages, type StaticPages } from './serve/http/static-pages.ts';
@@ -79,6 +77,7 @@ export class TrafficMonitor {
       // The last report omits the problem, because an older version in the same pod would leave it in the Lease.
       trafficOpsProblem: () => (this.#isDraining ? null : this.#snapshots.feed.status.lastingProblem),
       trafficOpsReach: () => this.#snapshots.reach,
+      fetchSnapshot: () => this.#snapshots.feed.pollSoon(),
       onEvent,
       siteFiles: this.#siteFiles,
       notifyPeers: () => {
@@ -88,20 +87,16 @@ export class TrafficMonitor {
       onError,
       onFault,
     });
+    const sync = this.monitoring.snapshots;
     this.#snapshots = new Snapshots({
       settings: () => this.#settings,
       userAgent: formatUserAgent(identity),
       log: logs.for(cdnFileName(settings.ops) === null ? 'traffic-ops' : 'cdn-file'),
-      trial: snapshotTrial({
-        userAgent: formatUserAgent(identity),
-        settings: () => this.#settings.monitor,
-        secureContext: () => this.#authorities.context,
-        stalls: this.monitoring.stalls,
-        isPolledHere: (cache) => {
-          const state = this.monitoring.states.get(cache);
-          return state !== undefined && isPolledLocally(state);
-        },
-      }),
+      trials: {
+        trial: (changes, signal) => sync.trial.run(changes, signal),
+        needsNewSettings: (changes, signal) => sync.trial.needsNewSettings(changes, signal),
+        isReleased: (id) => sync.isReleased(id),
+      },
       onSnapshot: (received) => this.monitoring.receive(received),
       onFeedEvent: (event) => this.monitoring.causes.feedEvent(event),
     });
@@ -241,7 +236,8 @@ export class TrafficMonitor {
       routers: monitoring.news.routers,
       starts: monitoring.causes.starts,
       settings: () => this.#settings,
-      snapshot: () => monitoring.applied?.snapshot ?? null,
+      snapshots: monitoring.snapshots,
+      snapshot: () => monitoring.snapshots.moves.published,
       trafficOps: () => feed.status,
       history: () => feed.history(),
       healthIntervalMs: () => monitoring.applied?.caches.parameters.healthIntervalMs ?? 0,

@@ -45,7 +45,9 @@ export class CdnFileRun {
       for (let waitedMs = 0; !this.#signal.aborted; waitedMs += READ_EVERY_MS) {
         const version = await file.read();
         // Offering a version again confirms it, or continues its hold or trial.
-        if (version !== null && (version !== offered || waitedMs >= this.#intake.intervalMs)) {
+        const isDue = waitedMs >= this.#intake.intervalMs || this.#state.pause.signal.aborted;
+        if (version !== null && (version !== offered || isDue)) {
+          this.#state.pause = new AbortController();
           await this.#offer(file.name, version);
           [offered, waitedMs] = [version, 0];
         }
@@ -102,10 +104,7 @@ export class CdnFileRun {
     }
   }
 
-  /**
-   * Groups take the statuses of the newest snapshot. So a file keeps its own date at a start, where it may be an
-   * outdated copy, while an edit is always newer than what it replaces, even if it restores an old file.
-   */
+  /** A file keeps its own date at a start. An edit is always newer than what it replaces, even if it restores an old file. */
   #dateOf(changedMs: number): number {
     const [changed, nowMs] = [Math.floor(changedMs / 1000), this.#clock.now()];
     const now = Math.floor(nowMs / 1000);

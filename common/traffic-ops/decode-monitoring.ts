@@ -29,7 +29,7 @@ export class MonitoringError extends Error {
  */
 export function decodeMonitoring(value: unknown, shared = new StringInterner()): MonitoringConfig {
   const config = decode(value, shared);
-  const problem = monitoringProblem(config, isJsonObject(value) && value[FROM_CDN_FILE] === true);
+  const problem = monitoringProblem(config);
   if (problem !== undefined) throw new MonitoringError(problem);
   return config;
 }
@@ -84,6 +84,7 @@ function decode(value: unknown, shared: StringInterner): MonitoringConfig {
       deliveryServices: mapBy(each('deliveryServices', decodeDeliveryService), (service) => service.xmlId),
       topologies: new Map(top.entries('topologies').map(decodeTopology)),
       parameters: decodeParameters(top.entries('config')),
+      ...(isJsonObject(value) && value[FROM_CDN_FILE] === true && { isFromFile: true }),
     };
   } catch (error) {
     if (!(error instanceof FieldError)) throw error;
@@ -122,12 +123,12 @@ function decodeParameters(entries: [string, unknown][]): Map<string, ParameterVa
 }
 
 /** Returns the first broken rule. These are the Go monitor's checks except for D187, plus a minimum for the intervals. */
-function monitoringProblem(config: MonitoringConfig, isFromCdnFile: boolean): string | undefined {
+function monitoringProblem(config: MonitoringConfig): string | undefined {
   if (config.caches.size === 0) {
     return 'MonitorConfig.TrafficServer empty (is the monitoring.json an empty object?)';
   }
   if (config.cachegroups.size === 0) return 'MonitorConfig.CacheGroup empty';
-  if (config.deliveryServices.size === 0 && !isFromCdnFile) return 'MonitorConfig.DeliveryService empty';
+  if (config.deliveryServices.size === 0 && !config.isFromFile) return 'MonitorConfig.DeliveryService empty';
   if (config.profiles.size === 0) return 'MonitorConfig.Profile empty';
   return (
     intervalProblem(config, 'peers.polling.interval') ?? intervalProblem(config, 'health.polling.interval')

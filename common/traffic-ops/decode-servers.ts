@@ -39,6 +39,31 @@ export function decodeCache(server: Fields): CacheServer {
   };
 }
 
+/** The reverse of `decodeCache`, in the Go monitor's format. */
+export function encodeCache(server: CacheServer): unknown {
+  const { name, fqdn, status, cachegroup, port, httpsPort, type, hashId, deliveryServices, interfaces } =
+    server;
+  return {
+    cachegroup,
+    ...(deliveryServices.length > 0 && { deliveryServices: deliveryServices.map((xmlId) => ({ xmlId })) }),
+    fqdn,
+    hashId,
+    hostName: name,
+    ...(httpsPort === 0 ? {} : { httpsPort }),
+    interfaces: interfaces.map(({ addresses, maxBandwidth, monitor, mtu, name: interfaceName }) => ({
+      ipAddresses: addresses,
+      maxBandwidth,
+      monitor,
+      mtu,
+      name: interfaceName,
+    })),
+    port,
+    profile: server.profile,
+    status,
+    type,
+  };
+}
+
 /** Returns the cache with one copy of each string and list that caches have in common, to save memory. */
 export const withSharedStrings = (cache: CacheServer, shared: StringInterner): CacheServer => ({
   ...cache,

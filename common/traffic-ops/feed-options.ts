@@ -6,6 +6,7 @@ import type { BackupDocuments, BackupPaths } from './backup-files.ts';
 import type { FeedEvent } from './feed-setbacks.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { Snapshot } from './monitoring.ts';
+import type { PollChanges } from './poll-changes.ts';
 import type { Trial } from './poll-trials.ts';
 import type { PollingProtocol } from './polling-protocols.ts';
 import type { Connection } from './session.ts';
@@ -46,6 +47,10 @@ export interface TrafficOpsFeedOptions {
   readonly shrinkHoldMs: number;
   /** Tries a snapshot that changes how many caches are polled. Without it, such a snapshot applies untried. */
   readonly trial?: Trial | undefined;
+  /** Returns true if the caches answer with the new poll settings, and many no longer do with the old ones. */
+  readonly needsNewSettings?: ((changes: PollChanges, signal: AbortSignal) => Promise<boolean>) | undefined;
+  /** Returns true if a monitor serves the snapshot with this `snapshotId`, so that routers may have it. */
+  readonly isReleased?: ((id: string) => boolean) | undefined;
   /** Decides which caches monitors can poll; default: `both`. */
   readonly pollingProtocol?: PollingProtocol;
   /** True delivers the snapshot in force again for each one that is held back, even if no status changes. */

@@ -91,6 +91,13 @@ export class FeedReport {
     );
   }
 
+  /** Another monitor serves a snapshot that was held back here. */
+  released(cdn: CdnName): void {
+    this.#log.warning(
+      `another monitor serves the snapshot of CDN ${cdn} that was held back, so routers may have it: its caches, addresses and ports apply now; if they are wrong, correct them`,
+    );
+  }
+
   notApplied(snapshot: Snapshot, problem: string): void {
     this.#log.error(`the snapshot of CDN ${snapshot.cdn} could not be applied completely: ${problem}`);
   }

@@ -139,8 +139,11 @@ export class FeedRun {
 
   async #pollAndWait(): Promise<void> {
     const startedAt = this.#clock.now();
+    this.#state.pause = new AbortController();
     const problem = await this.#poll();
-    if (!this.#signal.aborted) await this.#sleep(problem, this.#untilNextPoll(startedAt));
+    const signal =
+      this.#pauseMs > 0 ? this.#signal : AbortSignal.any([this.#signal, this.#state.pause.signal]);
+    if (!this.#signal.aborted) await this.#sleep(problem, this.#untilNextPoll(startedAt), signal);
   }
 
   /** Polls both documents once. Returns the problem, or undefined on success. */
@@ -234,10 +237,10 @@ export class FeedRun {
     return Math.min(interval, Math.max(0, left));
   }
 
-  async #sleep(problem: string | undefined, delayMs: number): Promise<void> {
+  async #sleep(problem: string | undefined, delayMs: number, signal = this.#signal): Promise<void> {
     if (problem !== undefined) {
       this.#report.trafficOpsFailed(problem, this.#state.accepted?.snapshot, delayMs);
     }
-    await this.#clock.sleep(delayMs, this.#signal);
+    await this.#clock.sleep(delayMs, signal);
   }
 }

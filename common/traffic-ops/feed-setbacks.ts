@@ -65,10 +65,12 @@ export class Setbacks {
       this.#onEvent({ kind: 'rejected', timeMs: nowMs, snapshot: this.#rejected });
   }
 
-  accept(dateMs: number | null, monitoring: GzippedDocument, nowMs: number): void {
+  /** Ends a rejection. `monitoring` is null if another snapshot is only being tried. */
+  accept(dateMs: number | null, monitoring: GzippedDocument | null, nowMs: number): void {
     this.#responded(nowMs);
     const before = this.#rejected;
-    const isReleased = before?.dateMs === dateMs && this.#held?.equals(monitoring) === true;
+    const isReleased =
+      before?.dateMs === dateMs && monitoring !== null && this.#held?.equals(monitoring) === true;
     this.#rejected = null;
     this.#held = null;
     if (before !== null)

@@ -53,7 +53,9 @@ export class FeedState {
   readonly shrinkGuard = new ShrinkGuard();
   readonly setbacks: Setbacks;
   accepted: Accepted | undefined;
-  trials = new PollTrials();
+  readonly trials = new PollTrials();
+  /** Aborted to end the wait for the next poll. Each poll replaces it. */
+  pause = new AbortController();
   /** The last valid text of the CDN file, by which a file that breaks off is recognized. */
   validFileText = '';
   /** This monitor's CDN according to Traffic Ops. */
@@ -107,6 +109,14 @@ export class FeedState {
     const { reason = problem, untilMs = null } = hold ?? {};
     const kind = hold === null ? 'refused' : 'held';
     this.setbacks.reject({ kind, dateMs: dateMsOf(stats), reason, untilMs }, monitoring, nowMs);
+  }
+
+  /** Call when the trial of other settings begins, so that they do not show the error of the previous ones. */
+  withdrawRejection(nowMs: number): void {
+    this.lastError = null;
+    this.reachable = true;
+    this.shrinkGuard.clearLost();
+    this.setbacks.accept(null, null, nowMs);
   }
 
   /** Call when a poll fails. */

@@ -39,7 +39,7 @@ async function started(t: TestContext, changes: Partial<TrafficOpsFeedOptions> =
   return { ...harness, trials, serve };
 }
 
-test('a snapshot that fails its trial is held back, also while no cache answers, and applies when it passes', async (t) => {
+test('a snapshot that fails its trial is held back, also while the next has no result, and applies when it passes', async (t) => {
   const { feed, trafficOps, snapshots, trials, serve } = await started(t);
   serve(typo);
   await until(() => feed.status.lastError !== null);
@@ -49,7 +49,7 @@ test('a snapshot that fails its trial is held back, also while no cache answers,
     /changes health.polling.url: held back until .* snapshot_shrink_hold_ms/,
   );
   assert.deepEqual(feed.triedSettings?.failure, FAILURE);
-  trials.result = 'silent';
+  trials.result = 'pending';
   serve((text) => switchOff(typo(text)));
   await until(() => isOff(snapshots.at(-1)));
   await waitForPolls(trafficOps);
@@ -68,7 +68,7 @@ test('statuses apply while a trial runs, and only one runs at a time', async (t)
   serve((text) => switchOff(typo(text)));
   await until(() => isOff(snapshots.at(-1)));
   assert.deepEqual([trials.count, feed.status.heldBackCaches, snapshots.some(hasTypo)], [1, 0, false]);
-  resolve('silent');
+  resolve('passed');
   await until(() => hasTypo(snapshots.at(-1)));
 });
 
@@ -96,16 +96,12 @@ test('a hold time of 0 turns the trial off', async (t) => {
   assert.equal(trials.count, 0);
 });
 
-for (const [result, isUsed] of [
-  [FAILURE, false],
-  ['passed', true],
-] as const)
-  test(`after a restart, new settings that ${isUsed ? 'pass come first' : 'fail are not used'}`, async (t) => {
-    const { feed, options, trafficOps, trials, serve } = await started(t);
+for (const isUsed of [false, true])
+  test(`after a restart, new settings that ${isUsed ? 'have replaced the old ones come first' : 'fail are not used'}`, async (t) => {
+    const { feed, options, trafficOps, serve } = await started(t, { needsNewSettings: async () => isUsed });
     serve(typo);
     await until(() => feed.status.heldBackCaches > 0);
     await feed.stop();
-    trials.result = result;
     const seen: Snapshot[] = [];
     const restarted = new TrafficOpsFeed({ ...options, onSnapshot: (snapshot) => void seen.push(snapshot) });
     restarted.start();
@@ -114,3 +110,62 @@ for (const [result, isUsed] of [
     await restarted.stop();
     assert.deepEqual([...new Set(seen.map(hasTypo))], [isUsed]);
   });
+
+const newPorts = (text: string): string => text.replaceAll('"port":80', '"port":82');
+const hasNewPorts = (snapshot: Snapshot | undefined): boolean =>
+  [...(snapshot?.monitoring.caches.values() ?? [])].some(({ port }) => port === 82);
+
+test('a corrected snapshot does not show the error of the previous one during its own trial', async (t) => {
+  const { feed, trafficOps, trials, serve } = await started(t);
+  serve(typo);
+  await until(() => feed.status.lastError !== null);
+  trials.result = new Promise(() => {});
+  serve(newPorts);
+  await waitForPolls(trafficOps);
+  const { lastError, heldBackCaches, rejected } = feed.status;
+  assert.deepEqual([lastError, heldBackCaches, rejected], [null, 0, undefined]);
+});
+
+test('a released snapshot applies with the old profiles, which outlast a restart, until the new ones pass', async (t) => {
+  const released = new Set<string>();
+  const { feed, options, snapshots, trials, serve, logLines } = await started(t, {
+    isReleased: (id) => released.has(id),
+  });
+  serve((text) => newPorts(typo(text)));
+  await until(() => feed.status.heldBackCaches > 0);
+  assert.ok(!snapshots.some(hasNewPorts));
+  released.add('2');
+  await until(() => hasNewPorts(snapshots.at(-1)) && feed.triedSettings?.failure === FAILURE);
+  assert.equal(feed.snapshotId, '2');
+  assert.match(logLines.join('\n'), /warning: another monitor serves the snapshot/);
+  await feed.stop();
+  released.clear();
+  const { length } = snapshots;
+  const restarted = new TrafficOpsFeed(options);
+  restarted.start();
+  try {
+    await until(() => restarted.status.heldBackCaches > 0);
+    assert.deepEqual([hasNewPorts(snapshots[length]), snapshots.some(hasTypo)], [true, false]);
+    trials.result = 'passed';
+    await until(() => hasTypo(snapshots.at(-1)));
+  } finally {
+    await restarted.stop();
+  }
+});
+
+test('a released snapshot applies whole if its new ports need its new profiles', async (t) => {
+  const { snapshots, serve } = await started(t, {
+    isReleased: () => true,
+    needsNewSettings: async () => true,
+  });
+  serve((text) => newPorts(typo(text)));
+  await until(() => snapshots.some(hasNewPorts));
+  assert.ok(hasTypo(snapshots.find(hasNewPorts)));
+});
+
+test('a released snapshot stays held back if routers see none of its changes', async (t) => {
+  const { feed, snapshots, serve } = await started(t, { isReleased: () => true });
+  serve(typo);
+  await until(() => feed.status.heldBackCaches > 0);
+  assert.ok(!snapshots.some(hasTypo));
+});

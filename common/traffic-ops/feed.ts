@@ -5,6 +5,7 @@ import { FeedRun } from './feed-run.ts';
 import { FeedState, type SnapshotHistoryEntry, type TrafficOpsStatus } from './feed-state.ts';
 import { pollSettingsHash } from './poll-changes.ts';
 import type { TriedSettings } from './poll-trials.ts';
+import { snapshotId } from './snapshot-id.ts';
 
 export type { TrafficOpsFeedOptions } from './feed-options.ts';
 export type { FeedEvent, RejectedSnapshot } from './feed-setbacks.ts';
@@ -36,6 +37,12 @@ export class TrafficOpsFeed {
     this.#abort?.abort();
     this.#abort = undefined;
     await this.#ended;
+    this.#state.trials.reset();
+  }
+
+  /** Starts the next poll without a pause, unless Traffic Ops has asked for one or refuses the login. */
+  pollSoon(): void {
+    this.#state.pause.abort();
   }
 
   /**
@@ -65,6 +72,12 @@ export class TrafficOpsFeed {
   get triedSettings(): TriedSettings | null {
     const { trials, accepted } = this.#state;
     return trials.last ?? (accepted ? { hash: pollSettingsHash(accepted.snapshot), failure: null } : null);
+  }
+
+  /** The `snapshotId` of the snapshot in force, if there is one. */
+  get snapshotId(): string | undefined {
+    const { accepted } = this.#state;
+    return accepted && snapshotId(accepted.snapshot);
   }
 
   /** Returns the recent fetches of the CDN snapshot, oldest first. */

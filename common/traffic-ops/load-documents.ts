@@ -45,13 +45,21 @@ export const loadCrConfigServices = ({ document }: CrConfig): Promise<CrConfigSe
   run({ kind: 'crConfigServices' }, document);
 
 /** Returns the monitoring config with these statuses replaced. */
-export async function withStatuses(
+export const withStatuses = (
   document: GzippedDocument,
   statuses: ReadonlyMap<CacheName, string>,
-): Promise<GzippedDocument> {
-  const { buffer, byteOffset, length } = await run({ kind: 'statuses', statuses }, document);
-  return GzippedDocument.of(Buffer.from(buffer, byteOffset, length));
-}
+): Promise<GzippedDocument> => run({ kind: 'statuses', statuses }, document).then(documentOf);
+
+/** See `keepProfiles`. */
+export const withProfilesOf = (
+  document: GzippedDocument,
+  earlier: GzippedDocument,
+  names: ReadonlyMap<CacheName, string>,
+): Promise<GzippedDocument> =>
+  run({ kind: 'profiles', earlier: earlier.gzipped, names }, document).then(documentOf);
+
+const documentOf = ({ buffer, byteOffset, length }: Uint8Array): Promise<GzippedDocument> =>
+  GzippedDocument.of(Buffer.from(buffer, byteOffset, length));
 
 /** Turns the text of a CDN file into the two documents of a snapshot. YAML is much slower to read than JSON. */
 export const loadTranslation = async (text: string, options: TranslationOptions): Promise<Translation> =>

@@ -23,6 +23,8 @@ export interface MonitoringConfig {
   readonly topologies: ReadonlyMap<string, readonly CachegroupName[]>;
   /** The `config` object as received: numbers, strings and booleans. */
   readonly parameters: MonitorParameters;
+  /** Set if it was made from a CDN file, also in a backup or a seed. */
+  readonly isFromFile?: true;
 }
 
 /** A server's configured status. Any other value from Traffic Ops becomes `invalid`. */

@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto';
 import type { CacheName } from '../ids.ts';
 import { getOrCreate } from '../maps.ts';
+import { hasSameCaches, newNames } from './cache-identity.ts';
+import { withHttpsPorts } from './cr-config.ts';
 import { type CacheServer, type Profile, parseServerStatus, type Snapshot } from './monitoring.ts';
 import { newStatusOf, stopsPolls } from './shrink-guard.ts';
 
@@ -11,8 +13,8 @@ export type Documents = Pick<Snapshot, 'monitoring' | 'crConfig'>;
 export interface PollChanges {
   readonly inForce: Documents;
   readonly fresh: Documents;
-  /** The caches whose polls change. */
-  readonly caches: readonly CacheName[];
+  /** The caches whose polls change, each with its name in the snapshot in force. */
+  readonly caches: ReadonlyMap<CacheName, CacheName>;
   /** The number of polled caches in both snapshots. */
   readonly polled: number;
 }
@@ -60,8 +62,13 @@ function settingsOf(cache: CacheName, documents: Documents): readonly string[] {
 }
 
 /** Returns the names of a cache's settings that differ between two snapshots. */
-export function changedSettings(cache: CacheName, inForce: Documents, fresh: Documents): string[] {
-  const [before, after] = [settingsOf(cache, inForce), settingsOf(cache, fresh)];
+export function changedSettings(
+  cache: CacheName,
+  inForce: Documents,
+  fresh: Documents,
+  formerName = cache,
+): string[] {
+  const [before, after] = [settingsOf(formerName, inForce), settingsOf(cache, fresh)];
   return SETTING_NAMES.filter((_, index) => before[index] !== after[index]);
 }
 
@@ -71,19 +78,24 @@ export function changedSettings(cache: CacheName, inForce: Documents, fresh: Doc
  */
 export function pollChanges(inForce: Documents, fresh: Documents): PollChanges | null {
   if (inForce.monitoring === fresh.monitoring && inForce.crConfig === fresh.crConfig) return null;
-  const caches: CacheName[] = [];
+  const renamed = newNames(inForce.monitoring.caches, fresh.monitoring.caches);
+  const caches = new Map<CacheName, CacheName>();
   let polled = 0;
   for (const server of inForce.monitoring.caches.values()) {
-    const { name } = server;
-    const status = parseServerStatus(newStatusOf(server, fresh));
-    const wasOff = parseServerStatus(inForce.crConfig.caches.get(name) ?? '') === 'ADMIN_DOWN';
+    const name = renamed.get(server.name) ?? server.name;
+    const status = parseServerStatus(newStatusOf({ name, status: server.status }, fresh));
+    const wasOff = parseServerStatus(inForce.crConfig.caches.get(server.name) ?? '') === 'ADMIN_DOWN';
     const isPolled = status === 'REPORTED' || (status === 'ADMIN_DOWN' && !wasOff);
     if (!isPolled || !fresh.monitoring.caches.has(name)) continue;
     polled++;
-    if (changedSettings(name, inForce, fresh).length > 0) caches.push(name);
+    if (changedSettings(name, inForce, fresh, server.name).length > 0) caches.set(name, server.name);
   }
-  return stopsPolls(caches.length, polled) ? { inForce, fresh, caches, polled } : null;
+  return stopsPolls(caches.size, polled) ? { inForce, fresh, caches, polled } : null;
 }
+
+/** Returns true if routers would see other caches, addresses or ports. */
+export const changesCaches = (inForce: Documents, fresh: Documents): boolean =>
+  !hasSameCaches(withHttpsPorts(inForce).caches, withHttpsPorts(fresh).caches);
 
 const hashes = new WeakMap<
   Documents['monitoring'],

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type CacheName, cacheName, profileName } from '../ids.ts';
 import { decodeMonitoring, decodeMonitoringBytes } from './decode-monitoring.ts';
+import { replaceStatuses } from './edit-monitoring.ts';
 import type { CacheServer, Profile } from './monitoring.ts';
-import { replaceStatuses } from './replace-statuses.ts';
 import { changedStatuses, type GuardedSnapshot, ShrinkGuard } from './shrink-guard.ts';
 import { goMonitoringBackup, monitoringWithCaches } from './testing/fixtures.ts';
 

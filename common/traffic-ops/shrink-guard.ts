@@ -1,4 +1,5 @@
 import type { CacheName } from '../ids.ts';
+import { newNames } from './cache-identity.ts';
 import { pollingProblem } from './cache-probes.ts';
 import type { Snapshot } from './monitoring.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, parseServerStatus } from './monitoring.ts';
@@ -176,21 +177,23 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
   let polled = 0;
   const missing: CacheName[] = [];
   const unpollable: [CacheName, string][] = [];
+  const renamed = newNames(inForce.monitoring.caches, fresh.monitoring.caches);
   for (const [name, server] of inForce.monitoring.caches) {
-    const status = parseServerStatus(newStatusOf(server, fresh));
+    const newName = renamed.get(name) ?? name;
+    const status = parseServerStatus(newStatusOf({ name: newName, status: server.status }, fresh));
     if (!inForce.crConfig.caches.has(name) || status === 'OFFLINE' || status === 'invalid') continue;
     const isPolled = status !== 'ONLINE';
     if (isPolled && before.has(name)) continue;
-    const next = fresh.crConfig.caches.has(name) ? fresh.monitoring.caches.get(name) : undefined;
+    const next = fresh.crConfig.caches.has(newName) ? fresh.monitoring.caches.get(newName) : undefined;
     // Monitors ignore a cache without a status.
     const isMissing = next === undefined || next.status === '';
-    const problem = isPolled && !isMissing ? (after.get(name) ?? null) : null;
+    const problem = isPolled && !isMissing ? (after.get(newName) ?? null) : null;
     const wasOff = parseServerStatus(inForce.crConfig.caches.get(name) ?? '') === 'ADMIN_DOWN';
     if (status === 'ADMIN_DOWN' && (problem === null || wasOff)) continue;
     total++;
     if (isPolled) polled++;
     if (isMissing) missing.push(name);
-    else if (problem !== null) unpollable.push([name, problem]);
+    else if (problem !== null) unpollable.push([newName, problem]);
   }
   return { total, polled, missing, unpollable };
 }
@@ -255,8 +258,12 @@ export function changedStatuses(
   protocol: PollingProtocol,
 ): ReadonlyMap<CacheName, string> {
   const changed = new Map<CacheName, string>();
+  const renamed = newNames(inForce.caches, fresh.monitoring.caches);
   for (const server of inForce.caches.values()) {
-    const status = newStatusOf(server, fresh);
+    const status = newStatusOf(
+      { name: renamed.get(server.name) ?? server.name, status: server.status },
+      fresh,
+    );
     if (status === server.status) continue;
     const isPollable = pollingProblem(server, inForce.profiles.get(server.profile), protocol) === null;
     if (isPollable || parseServerStatus(status) !== 'REPORTED') changed.set(server.name, status);
@@ -266,8 +273,9 @@ export function changedStatuses(
 
 /** Notes in the snapshot in force which of its statuses are those of the one that is held back. */
 export function whileHeldBack(inForce: Snapshot, fresh: Pick<Snapshot, 'monitoring' | 'crConfig'>): Snapshot {
+  const renamed = newNames(inForce.monitoring.caches, fresh.monitoring.caches);
   const caches = [...inForce.monitoring.caches.values()].flatMap(({ name, status }) =>
-    newStatusOf({ name, status: '' }, fresh) === status ? name : [],
+    newStatusOf({ name: renamed.get(name) ?? name, status: '' }, fresh) === status ? name : [],
   );
   return { ...inForce, heldBack: { date: fresh.crConfig.stats.date ?? 0, caches } };
 }

@@ -3,16 +3,16 @@ import { messageOf } from '../log.ts';
 import { type Clock, systemClock } from '../time.ts';
 import { pollIntervalMs } from './backoff.ts';
 import { type BackupDocuments, BackupFiles } from './backup-files.ts';
+import { newNames } from './cache-identity.ts';
 import { crConfigProblem, dateMsOf } from './cr-config.ts';
 import { SnapshotRejected } from './errors.ts';
 import { configuredCdnOf, type TrafficOpsFeedOptions } from './feed-options.ts';
 import type { FeedReport } from './feed-report.ts';
 import { type Accepted, type FeedState, isSameSnapshot, OWN_COPY } from './feed-state.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
-import { loadMonitoring, withStatuses } from './load-documents.ts';
+import { loadMonitoring, withProfilesOf, withStatuses } from './load-documents.ts';
 import type { CrConfig, MonitoringConfig, Snapshot } from './monitoring.ts';
-import { type Documents, type PollChanges, pollChanges } from './poll-changes.ts';
-import { PollTrials } from './poll-trials.ts';
+import { changesCaches, type Documents, type PollChanges, pollChanges } from './poll-changes.ts';
 import type { PollingProtocol } from './polling-protocols.ts';
 import {
   changedStatuses,
@@ -23,6 +23,7 @@ import {
   type TrialFailure,
   whileHeldBack,
 } from './shrink-guard.ts';
+import { snapshotId } from './snapshot-id.ts';
 
 /** Both documents, as Traffic Ops has just sent them, or as made from a CDN file. */
 export interface Fetched {
@@ -62,7 +63,8 @@ export class SnapshotIntake {
    *
    * @throws SnapshotRejected if it is refused or held back
    */
-  async offer({ source, cdn, monitoring, crConfig, remoteAddress }: Fetched): Promise<void> {
+  async offer(fetched: Fetched): Promise<void> {
+    const { source, cdn, monitoring, crConfig, remoteAddress } = fetched;
     const state = this.#state;
     state.remoteAddress = remoteAddress;
     const fresh = { crConfig, monitoring: monitoring.value };
@@ -74,7 +76,10 @@ export class SnapshotIntake {
       isFile ? undefined : state.previousOf(cdn),
       this.#clock.now(),
     );
-    const inForce = isFile || state.accepted?.snapshot.cdn === cdn ? state.accepted?.snapshot : undefined;
+    const accepted = isFile || state.accepted?.snapshot.cdn === cdn ? state.accepted : undefined;
+    const isReleased =
+      refusal === undefined && accepted !== undefined && this.#isReleased(accepted.snapshot, fresh);
+    const inForce = isReleased ? await this.#follow(accepted, fetched) : accepted?.snapshot;
     const failure = refusal === undefined && inForce !== undefined ? await this.#try(inForce, fresh) : null;
     if (failure === 'pending' || this.#signal.aborted) return;
     const nowMs = this.#clock.now();
@@ -92,15 +97,51 @@ export class SnapshotIntake {
     await this.#saveBackups(crConfig.document, monitoring.document);
   }
 
+  /** Returns true if routers may have a snapshot with other caches than those in force. */
+  #isReleased(inForce: Documents, fresh: Documents): boolean {
+    const id = snapshotId(fresh);
+    return (
+      id !== snapshotId(inForce) && this.#options.isReleased?.(id) === true && changesCaches(inForce, fresh)
+    );
+  }
+
+  /**
+   * Puts a released snapshot in force with the old profiles, which routers do not see, so that only the new ones
+   * remain to be tried. Returns it, or undefined if there is no reason to keep them.
+   */
+  async #follow({ snapshot, monitoringDocument }: Accepted, fetched: Fetched): Promise<Snapshot | undefined> {
+    const { cdn, source, crConfig, monitoring } = fetched;
+    const fresh = { crConfig, monitoring: monitoring.value };
+    const isRisky = (before: Documents): boolean =>
+      (pollChanges(before, fresh) ?? lostPolls(before, fresh, this.#pollingProtocol)) !== undefined;
+    if (this.#state.shrinkGuard.lost > 0) this.#report.released(cdn);
+    if (this.#options.shrinkHoldMs === 0 || !isRisky(snapshot)) return undefined;
+    const { caches } = snapshot.monitoring;
+    const renamed = newNames(caches, fresh.monitoring.caches);
+    const profiles = new Map([...caches].map(([name, { profile }]) => [renamed.get(name) ?? name, profile]));
+    const document = await withProfilesOf(monitoring.document, monitoringDocument, profiles);
+    const mixed = { cdn, source, crConfig, monitoring: await loadMonitoring(document) };
+    if (!isRisky(mixed) || (await this.#needsNewSettings(mixed, fresh))) return undefined;
+    await this.#accept(mixed, document);
+    return mixed;
+  }
+
   /** Tries the new poll settings of a snapshot. Returns null if they pass, or need no trial. */
   async #try(inForce: Documents, fresh: Documents): Promise<TrialFailure | 'pending' | null> {
     const { trial } = this.#options;
-    const { trials } = this.#state;
+    const state = this.#state;
     const changes = this.#changesToTry(inForce, fresh);
-    if (trial === undefined || changes === null || trials.hasPassed(changes)) return null;
+    if (trial === undefined || changes === null || state.trials.resultOf(changes) === 'passed') return null;
+    if (state.trials.resultOf(changes) === 'pending') state.withdrawRejection(this.#clock.now());
     await this.#applyStatuses(fresh);
-    await this.#untilNextPoll(trials.run(changes, trial, this.#signal));
-    return trials.hasPassed(changes) ? null : (trials.last?.failure ?? 'pending');
+    await this.#untilNextPoll(state.trials.run(changes, trial));
+    const result = state.trials.resultOf(changes);
+    return result === 'passed' ? null : result;
+  }
+
+  async #needsNewSettings(old: Documents, fresh: Documents): Promise<boolean> {
+    const changes = this.#changesToTry(old, fresh);
+    return changes !== null && (await this.#options.needsNewSettings?.(changes, this.#signal)) === true;
   }
 
   /** Settings that cannot work at all are held back without a trial. */
@@ -115,7 +156,10 @@ export class SnapshotIntake {
   /** Waits for a trial, but for at most one interval, so that long timeouts do not delay the next statuses. */
   async #untilNextPoll<Result>(running: Promise<Result>): Promise<Result | null> {
     const ended = new AbortController();
-    const due = this.#clock.sleep(this.intervalMs, AbortSignal.any([ended.signal, this.#signal]));
+    const due = this.#clock.sleep(
+      this.intervalMs,
+      AbortSignal.any([ended.signal, this.#signal, this.#state.pause.signal]),
+    );
     return Promise.race([running, due.then(() => null)]).finally(() => ended.abort());
   }
 
@@ -150,16 +194,14 @@ export class SnapshotIntake {
       holdMs > 0
         ? new ShrinkGuard().problem(backup, fresh, { ...conditions, holdMs })
         : lostPolls(backup, fresh, conditions.pollingProtocol);
-    if (problem !== undefined || !(await this.#passesAtStart(backup, fresh))) await this.#acceptCopy(backup);
+    if (problem !== undefined || !(await this.#skipsTrial(backup, fresh))) await this.#acceptCopy(backup);
     else this.#options.onEvent?.({ kind: 'found', timeMs: nowMs, snapshot: backup });
   }
 
-  /** The settings in the backup files may have stopped working, so new ones that pass are used from the start. */
-  async #passesAtStart(backup: Documents, fresh: Documents): Promise<boolean> {
-    const { trial } = this.#options;
-    const changes = this.#changesToTry(backup, fresh);
-    if (trial === undefined || changes === null) return true;
-    return (await this.#untilNextPoll(trial(changes, this.#signal))) === 'passed';
+  /** Other monitors may hold new settings back, so a start skips their trial only if the old ones have stopped working. */
+  async #skipsTrial(backup: Documents, fresh: Documents): Promise<boolean> {
+    if (this.#changesToTry(backup, fresh) === null) return true;
+    return (await this.#untilNextPoll(this.#needsNewSettings(backup, fresh))) === true;
   }
 
   /**
@@ -185,7 +227,7 @@ export class SnapshotIntake {
   async #accept(snapshot: Snapshot, monitoringDocument: GzippedDocument): Promise<void> {
     const before = this.#state.accepted?.snapshot;
     this.#state.accepted = { snapshot, monitoringDocument, acceptedAt: this.#clock.now() };
-    this.#state.trials = new PollTrials();
+    this.#state.trials.reset();
     if (isSameSnapshot(before, snapshot)) return;
     this.#report.accepted(snapshot);
     await this.#deliver(this.#state.accepted);

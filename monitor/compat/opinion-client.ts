@@ -4,11 +4,13 @@ import { monotonicNow } from '../../common/time.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Links, Member } from '../links/links.ts';
 import { isUnknownRoute } from '../links/monitor-client.ts';
+import type { OtherSnapshots } from '../peers/other-snapshots.ts';
 import { DeadlineError } from '../poll/fetch-failure.ts';
 import { type RemotePollResult, readRemotePollResult, secondOpinionPath } from './opinion-format.ts';
 
 export interface OpinionClientOptions {
   readonly links: Links;
+  readonly snapshots?: OtherSnapshots;
   /** Returns true if a monitor sends no reports. */
   readonly isOlder: (member: MonitorName) => boolean;
 }
@@ -48,7 +50,9 @@ export class OpinionClient {
     timeoutMs: number,
   ): Promise<RemotePollResult | null> {
     const { client, missing } = this.#options.links;
-    const members = this.#membersOf(group);
+    const knowsAddress = ({ name }: Member): boolean =>
+      this.#options.snapshots?.namesOf(name)?.(cache) !== null;
+    const members = this.#membersOf(group).filter(knowsAddress);
     // The same member comes first for a cache each time, because it measures bandwidth from one poll to the next.
     const first = stableHash(cache) % Math.max(1, members.length);
     const endMs = monotonicNow() + timeoutMs + REQUEST_MS;

@@ -55,11 +55,11 @@ export class DistributedMode {
 
   constructor(options: DistributedOptions) {
     this.#options = options;
-    const { self, settings, states, members, userAgent, links, logs, onEvent, onFault, siteFiles } = options;
+    const { self, settings, states, members, userAgent, links, logs, onFault, siteFiles } = options;
     const log = logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     this.#log = log;
-    this.#opinions = new OpinionClient({ links, isOlder: (name) => this.isOlder(name) });
+    this.#opinions = new OpinionClient({ ...options, isOlder: (name) => this.isOlder(name) });
     this.verdicts = new CdnVerdicts({
       ...options,
       ownersOf: (cachegroup) => this.ownership.responsibility?.ownersOf(cachegroup) ?? [],
@@ -82,14 +82,11 @@ export class DistributedMode {
     });
     this.review = isDeveloperMonitor ? null : this.verdicts;
     this.#groups = new GroupPeering({
-      ...{ userAgent, self, links, isDeveloperMonitor, log, onEvent, onFault },
+      ...{ ...options, isDeveloperMonitor, log },
       verdicts: this.verdicts,
-      stretch: options.stretch,
       onAnswer: (name, caches, timeMs) => {
         if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
       },
-      onNews: options.onNews,
-      onProgress: options.onProgress,
     });
     const news: GroupNews = {
       knowledge: () => this.verdicts.knowledge,

@@ -13,7 +13,10 @@ import type { CertificateFiles } from './sites/certificate-files.ts';
 import type { CdnVerdictsOptions } from './verdicts/verdicts-config.ts';
 
 export interface DistributedOptions
-  extends Pick<CdnVerdictsOptions, 'minimums' | 'sendPoll' | 'pollSoon' | 'notifyPeers' | 'stretch'> {
+  extends Pick<
+    CdnVerdictsOptions,
+    'minimums' | 'sendPoll' | 'pollSoon' | 'notifyPeers' | 'stretch' | 'snapshots'
+  > {
   readonly self: MonitorName;
   readonly checksOf: ValuesExchangeOptions['checksOf'];
   readonly settings: () => Settings;

@@ -1,5 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import { monotonicNow, systemTimers } from '../../common/time.ts';
+import { hasMoved } from '../../common/traffic-ops/cache-identity.ts';
 import { usesNetwork } from '../../common/traffic-ops/cache-probes.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
@@ -7,7 +8,7 @@ import { oneStep } from '../../common/work.ts';
 import type { RemotePollResult } from '../compat/opinion-format.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { LocalPolls, type PollResults } from '../health/local-polls.ts';
-import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { reasonText } from '../health/status-text.ts';
 import { checkPoll, isGood, type PollEvaluation } from '../health/verdict.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
@@ -173,7 +174,7 @@ export class ExtraPolls {
     const key = `${purpose} ${family} ${name}`;
     const known = this.#polled.get(key);
     // A snapshot must not cancel the checks that verdicts are waiting for.
-    if (known?.config === config || (known?.isRunning && isSameMachine(known.monitored, monitored)))
+    if (known?.config === config || (known?.isRunning && !hasMoved(known.monitored.server, monitored.server)))
       return known;
     this.#forget(key);
     const { monitoring, settings } = config;

@@ -10,6 +10,7 @@ import { statusText } from '../health/status-text.ts';
 import type { Links, Member } from '../links/links.ts';
 import { isSiteUrl, siteOfGroup } from '../links/site-names.ts';
 import { reasonOf } from '../parse/unreadable.ts';
+import { type OtherSnapshots, withNamesHere } from '../peers/other-snapshots.ts';
 import { NO_ANSWER, type PeerOpinion } from '../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
@@ -34,6 +35,7 @@ export interface GroupPeeringOptions {
   readonly userAgent: string;
   readonly self: MonitorName;
   readonly links: Links;
+  readonly snapshots?: OtherSnapshots;
   readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'reports'> & {
     readonly older: Pick<OlderMonitors, 'receive' | 'coversCdn'>;
   };
@@ -303,10 +305,11 @@ export class GroupPeering {
       const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
       const polled = parsePeerPoll(group, shownUrl, { ...times, outcome });
       if (polled.outcome.kind === 'error') return { polled, known: [] };
-      const { caches } = polled.outcome.answer;
+      const { answer } = polled.outcome;
+      const { caches } = withNamesHere(answer, this.#options.snapshots?.namesOf(member) ?? null);
       verdicts.network.groupResponded(group, times.monotonicMs - durationMs, times.monotonicMs);
       // In legacy mode, `?local` includes what the monitor has read from its peers, and so from this one.
-      const isLegacy = isDeveloperMonitor !== true && verdicts.older.coversCdn(caches);
+      const isLegacy = isDeveloperMonitor !== true && verdicts.older.coversCdn(answer.caches);
       verdicts.older.receive(group, isLegacy ? member : '', caches, times.monotonicMs - durationMs);
       this.#poller.asksForRaw(member, isLegacy);
       return { polled, known: caches.keys() };

@@ -1,6 +1,7 @@
 /** What changes the state of a cache, apart from its polls. */
 import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from './cache-state.ts';
+import type { AvailabilityEvent } from './events.ts';
 import type { PollerName } from './parsed-poll.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -23,6 +24,8 @@ export interface ReceivedVerdict {
   readonly from: string | null;
   readonly receivedMs: number;
   readonly errorShare?: number | undefined;
+  /** The families over which no monitor has a result yet. */
+  readonly awaited?: readonly Family[] | undefined;
   /** Set if it also becomes the local verdict, because a path is lost, or the own polls fail or measure too little. */
   readonly replacesOwn?: { readonly family: Family; readonly upFrom: CacheState['upFrom'] } | undefined;
 }
@@ -32,4 +35,11 @@ export interface Ownership {
   readonly isPolledHere: boolean;
   /** The reason why the cache cannot be polled, or null if it can. */
   readonly problem: string | null;
+}
+
+/** What an input has changed. */
+export interface PollEffect {
+  /** True if the cache went up or down, was overloaded and died or vice versa, or its path was lost or restored. */
+  readonly hasChanged: boolean;
+  readonly event: AvailabilityEvent | null;
 }

@@ -27,6 +27,8 @@ export interface CacheState {
   readonly upFrom: Readonly<Record<Family, GroupName | null>>;
   /** The end of the last own poll that counted for the verdict, on the monotonic clock. */
   readonly decisiveMs: number;
+  /** The families with a new address or port, over which the verdict is still that of the old one. */
+  readonly unproven: readonly Family[];
   /** Empty unless this monitor polls the cache. */
   readonly polls: PollResults;
   /** The share of 5xx from 0 to 1, as measured here or by the monitor that polls it. Null if it is unknown. */

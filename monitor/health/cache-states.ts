@@ -1,5 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import type { Ownership, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
+import type { Ownership, PollEffect, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
 import {
   type CacheState,
   hasOwnVerdict,
@@ -14,13 +14,15 @@ import { findingsOf } from './findings.ts';
 import type { ErrorShares, Hold, HoldReason } from './hold.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
-import { type PollEffect, TrackedCache } from './tracked-cache.ts';
+import { TrackedCache } from './tracked-cache.ts';
 import type { Verdict } from './verdict.ts';
 
 /** The part of a snapshot that the health protocol needs. */
 export interface HealthConfig extends Pick<PollingRules, 'protocol' | 'gatedBy'> {
   /** See `PollingRules`. Defaults to false. */
   readonly isShared?: boolean;
+  /** The new name of each renamed cache, keyed by its old one. */
+  readonly newNames?: ReadonlyMap<CacheName, CacheName>;
   readonly monitoredCaches: readonly MonitoredCache[];
   readonly deliveryServices: readonly DeliveryServiceId[];
   /** Caches that should be polled but cannot be, each with the reason. */
@@ -92,7 +94,7 @@ export class CacheStates {
   }
 
   /**
-   * Applies a new config. Caches that remain keep their state. A cache that is
+   * Applies a new config. Caches that remain keep their state, also under a new name. A cache that is
    *
    * - removed, OFFLINE or of unknown status is dropped (D72);
    * - ONLINE is up;
@@ -106,13 +108,14 @@ export class CacheStates {
     const offline: CacheState[] = [];
     this.#rules = { ...this.#rules, protocol, gatedBy, isShared };
     this.#unpollable = config.unpollable;
+    const renamed = new Map([...(config.newNames ?? [])].map(([old, name]) => [name, this.#states.get(old)]));
     for (const monitored of config.monitoredCaches) {
       const { name, status } = monitored;
       if (status === 'OFFLINE' || status === 'invalid') {
         offline.push(new TrackedCache(monitored));
         continue;
       }
-      const cache = this.#states.get(name) ?? new TrackedCache(monitored);
+      const cache = this.#states.get(name) ?? renamed.get(name) ?? new TrackedCache(monitored);
       states.set(name, cache);
       const event = cache.configure(monitored, this.#ownership(name, polledElsewhere), protocol, nowMs);
       if (event !== null) this.#onEvent(event);
@@ -122,6 +125,13 @@ export class CacheStates {
     this.#configured = offline.length === 0 ? this.#sorted : [...this.#sorted, ...offline].sort(byName);
     this.#isConfigured = true;
     this.#pollersChanged();
+  }
+
+  /** Ends the wait for the first result from a cache's new address or port. Returns the same as `record`. */
+  dropUnproven(name: CacheName, nowMs: number): boolean {
+    const cache = this.#states.get(name);
+    if (cache === undefined || cache.unproven.length === 0) return false;
+    return this.#change(cache, nowMs, () => cache.dropUnproven(this.#rules, nowMs));
   }
 
   /** Changes which caches other monitors poll, under the same config. Verdicts stay until new ones arrive. */

@@ -58,8 +58,9 @@ export class Damping {
    *
    * @param isStarting true while the verdict is not served yet. An overload then counts immediately, because
    *   the first poll has no rate and always passes.
+   * @param hasMoved true if the verdict is that of another address or port. A failure then counts immediately.
    */
-  decides({ cache, family, cause, before }: Finding, isStarting: boolean): boolean {
+  decides({ cache, family, cause, before }: Finding, isStarting: boolean, hasMoved = false): boolean {
     const polls = this.#pollsOver(family);
     const [from, to] = [levelOver(before, family, cache), levelOf(cause)];
     // The cache asks for this itself, so neither its start nor its end waits.
@@ -68,7 +69,11 @@ export class Damping {
     const isFirstAnswer = isAnswer && (isStarting || (!polls.hasDecided && to > from));
     const [wasUndecided, level] = [polls.isUndecided, polls.level(from)];
     polls.add(to);
-    polls.isUndecided = !isRequest && !isFirstAnswer && !polls.isEnough(level, to, cache.protection);
+    polls.isUndecided =
+      !isRequest &&
+      !isFirstAnswer &&
+      !(hasMoved && to === FAILED) &&
+      !polls.isEnough(level, to, cache.protection);
     // A cache that has just lost one family need not fail `fall` more polls over the other.
     if (wasUndecided && !polls.isUndecided && to < level)
       this.#pollsOver(family === 'ipv4' ? 'ipv6' : 'ipv4').continueFrom(polls);

@@ -1,9 +1,10 @@
+import { movedFamilies } from '../../common/traffic-ops/cache-identity.ts';
 import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
 } from '../../common/traffic-ops/polling-protocols.ts';
-import type { Ownership, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
+import type { Ownership, PollEffect, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
 import {
   type CacheState,
   hasOwnVerdict,
@@ -29,24 +30,20 @@ import {
   checkPoll,
   DOWN,
   judge,
+  keptVerdict,
   onlineVerdict,
   outOfService,
   type PollEvaluation,
-  sameVerdict,
   sharedVerdict,
+  unansweredOver,
   type Verdict,
 } from './verdict.ts';
-
-export interface PollEffect {
-  /** True if the cache went up or down, was overloaded and died or vice versa, or its path was lost or restored. */
-  readonly hasChanged: boolean;
-  readonly event: AvailabilityEvent | null;
-}
 
 // Caches share these objects, to save memory.
 const NO_EFFECT: PollEffect = { hasChanged: false, event: null };
 const NO_POLLS = Object.freeze(new LocalPolls()) as LocalPolls;
 const NO_LOST_PATH: CacheState['upFrom'] = { ipv4: null, ipv6: null };
+const NO_FAMILIES: readonly Family[] = [];
 const NONE_FAILED: Readonly<Record<Family, boolean>> = { ipv4: false, ipv6: false };
 const FROM_CONFIG: VerdictSource = { kind: 'config' };
 const FROM_POLL: Readonly<Record<PollerName, VerdictSource>> = {
@@ -66,6 +63,7 @@ export class TrackedCache implements CacheState {
   lastPollMs: number | null = null;
   upFrom = NO_LOST_PATH;
   decisiveMs = -Infinity;
+  unproven = NO_FAMILIES;
   polls = NO_POLLS;
   /** The family that the cache has lost while it stays available. Normally null. */
   #familyLoss: FamilyLoss | null = null;
@@ -95,7 +93,10 @@ export class TrackedCache implements CacheState {
     // A change of status applies immediately, and so lifts a hold.
     if (!isProtected(monitored)) this.#damping = null;
     if (monitored.status !== 'REPORTED') this.firstHand = this.decided = null;
+    const moved = movedFamilies(this.monitored.server, monitored.server);
     this.monitored = monitored;
+    if (moved.length > 0) this.unproven = [...new Set([...this.unproven, ...moved])];
+    this.#keepUnproven((family) => monitored.status === 'REPORTED' && this.#isPolledOver(family, protocol));
     const last = this.polls.health.last === null ? null : lastEvaluation(this.polls);
     this.assign(ownership);
     this.#forgetUnpolledFamilies(protocol);
@@ -138,6 +139,7 @@ export class TrackedCache implements CacheState {
 
   toleratesFailure(family: Family): boolean {
     const { monitored } = this;
+    if (this.unproven.includes(family)) return false;
     return isProtected(monitored) && this.#damped.toleratesFailure(monitored, family, this.#baseline(family));
   }
 
@@ -184,7 +186,11 @@ export class TrackedCache implements CacheState {
       !isOutdated &&
       !defersToHealthPolls(this, poller, effective) &&
       (finding === null ||
-        this.#damped.decides({ ...finding, before: this.#baseline(family) }, this.phase === 'starting'));
+        this.#damped.decides(
+          { ...finding, before: this.#baseline(family) },
+          this.phase === 'starting',
+          this.unproven.includes(family),
+        ));
 
     if (needsMorePolls(this) && this.#hasEnoughPolls(poll, evaluation, rules)) this.#endWait(rules, family);
     if (!decides) return NO_EFFECT;
@@ -196,6 +202,7 @@ export class TrackedCache implements CacheState {
       finding === null
         ? judge(cache, family, effective, previous, rules.protocol)
         : this.#damped.judge(finding, rules.protocol, poll.endMs);
+    if (!isShared) this.#keepUnproven((one) => one !== family);
     if (!isShared) return this.#publish(poll, verdict, NO_LOST_PATH);
     this.firstHand = verdict;
     this.#lastPoll = { family, poller };
@@ -215,8 +222,9 @@ export class TrackedCache implements CacheState {
     const verdict = isInService
       ? sharedVerdict(received.verdict)
       : outOfService(this.monitored, received.verdict);
-    if (isShared && isInService) this.decided = kept(this.decided, verdict);
+    if (isShared && isInService) this.decided = keptVerdict(this.decided, verdict);
     const isOwn = hasOwnVerdict(this);
+    if (isShared || !isOwn) this.#keepUnproven((family) => received.awaited?.includes(family) === true);
     if (isOwn && !(isInService && this.acceptsPolls)) return NO_EFFECT;
     if (isOwn && replacesOwn === undefined) {
       this.#reportedErrorShare = null;
@@ -237,6 +245,25 @@ export class TrackedCache implements CacheState {
     this.source = source;
     this.#setVerdict(verdict);
     return NO_EFFECT;
+  }
+
+  /** Takes the cache down over the families whose new address or port has had no result in time. */
+  dropUnproven({ protocol }: PollingRules, endMs: number): PollEffect {
+    const { monitored, unproven } = this;
+    const [family = 'ipv4'] = unproven;
+    const without = (verdict: Verdict): Verdict => unansweredOver(unproven, monitored, verdict, protocol);
+    this.unproven = NO_FAMILIES;
+    this.firstHand &&= without(this.firstHand);
+    this.decided &&= without(this.decided);
+    if (this.verdict === null) return NO_EFFECT;
+    if (this.acceptsPolls)
+      return this.#publish({ family, poller: 'health', endMs }, without(this.verdict), NO_LOST_PATH);
+    this.#setVerdict(without(this.verdict));
+    return NO_EFFECT;
+  }
+
+  #keepUnproven(isKept: (family: Family) => boolean): void {
+    if (this.unproven.length > 0) this.unproven = this.unproven.filter(isKept);
   }
 
   /** Returns true if the network or a busy start may have delayed an answer. It then takes two slow ones in a row. */
@@ -363,13 +390,9 @@ export class TrackedCache implements CacheState {
   }
 
   #setVerdict(verdict: Verdict): void {
-    this.verdict = kept(this.verdict, verdict);
+    this.verdict = keptVerdict(this.verdict, verdict);
   }
 }
 
 /** Returns the start of a poll on the monotonic clock. */
 const startMs = ({ monotonicMs, durationMs }: ParsedPoll): number => monotonicMs - durationMs;
-
-/** Returns the old object if it is published alike. */
-const kept = (old: Verdict | null, verdict: Verdict): Verdict =>
-  old !== null && sameVerdict(old, verdict) ? old : verdict;

@@ -107,6 +107,17 @@ export function verdictAfter(
   });
 }
 
+/** Returns a verdict that is down over the families in which a cache has moved, and has not answered since. */
+export function unansweredOver(
+  families: readonly Family[],
+  cache: HealthRules,
+  verdict: Verdict,
+  protocol: PollingProtocol,
+): Verdict {
+  const error = { kind: 'error', reason: 'its new address or port has not answered yet' } as const;
+  return families.reduce((before, family) => judge(cache, family, error, before, protocol), verdict);
+}
+
 /** Returns true if a poll found no problem with the cache. */
 export const passesAllChecks = (cache: HealthRules, evaluation: PollEvaluation): boolean =>
   isGood(checkPoll(cache, evaluation));
@@ -214,3 +225,7 @@ export function sharedVerdict(verdict: Verdict): Verdict {
   }
   return known;
 }
+
+/** Returns the old object if it is published alike. */
+export const keptVerdict = (old: Verdict | null, verdict: Verdict): Verdict =>
+  old !== null && sameVerdict(old, verdict) ? old : verdict;

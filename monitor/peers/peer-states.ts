@@ -138,6 +138,16 @@ export class PeerStates<Name extends string> {
     return { caches: [...change.caches], deliveryServices: [...change.deliveryServices] };
   }
 
+  /** Replaces the last answer of each peer, because the snapshot has changed. */
+  revise(revised: (answer: PeerAnswer, peer: Name) => PeerAnswer): PeerChange {
+    const caches = [...this.#peers.values()].flatMap((peer) => {
+      const before = peer.answer;
+      peer.answer = revised(before, peer.name);
+      return peer.answer === before ? [] : changeOf(before, peer.answer).caches;
+    });
+    return { caches: [...new Set(caches)], deliveryServices: [] };
+  }
+
   /** Returns the opinions of the available peers that know the cache. */
   opinions(name: CacheName): readonly PeerOpinion[] {
     if (this.#available.length === 0) return NO_OPINIONS;

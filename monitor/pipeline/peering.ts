@@ -2,6 +2,7 @@ import { HttpClient } from '../../common/http/client.ts';
 import type { MonitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { type OtherSnapshots, withNamesHere } from '../peers/other-snapshots.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
@@ -27,6 +28,7 @@ const MAX_NAMES = 10;
 
 export interface PeeringOptions extends Pick<PeerPollerOptions, 'sendsReports'> {
   readonly userAgent: string;
+  readonly snapshots?: OtherSnapshots;
   /** A different value on each monitor, so that they do not all poll at the same moments. */
   readonly seed: string;
   readonly onEvent: (event: AvailabilityEvent) => void;
@@ -66,6 +68,7 @@ export class Peering {
   readonly #onChange: PeeringOptions['onChange'];
   readonly #onResult: PeeringOptions['onResult'];
   readonly #onCaches: PeeringOptions['onCaches'];
+  readonly #fitted: (answer: PeerAnswer, peer: MonitorName) => PeerAnswer;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(options: PeeringOptions) {
@@ -74,6 +77,7 @@ export class Peering {
     this.#onChange = onChange;
     this.#onResult = onResult;
     this.#onCaches = onCaches;
+    this.#fitted = (answer, peer) => withNamesHere(answer, options.snapshots?.namesOf(peer) ?? null);
     const client = new HttpClient(LISTENER_TIMEOUTS);
     this.#poller = new PeerPoller({
       userAgent,
@@ -100,10 +104,16 @@ export class Peering {
       2 * (options.intervalMs + options.timeoutMs),
       Math.max(MIN_IDLE_MS, IDLE_INTERVALS * pollIntervalMs),
     );
+    this.states.revise(this.#fitted);
     this.#quorum.apply({ minimum: quorumMin, settleMs: 2 * options.intervalMs });
     this.#observe(monotonicNow());
     this.#poller.apply(targets, options);
     this.#timer ??= setInterval(() => this.#expire(), EXPIRY_CHECK_MS).unref();
+  }
+
+  /** Drops the verdicts of peers that are about an address or port that a cache has left. */
+  dropOutdated(): void {
+    this.#onChange(this.states.revise(this.#fitted), Date.now());
   }
 
   /** Returns the reason why the combined states must not be served, or null if there is a quorum. */
@@ -133,7 +143,9 @@ export class Peering {
 
   #record(result: PeerResult): void {
     const { peer, url } = result.target;
-    const polled = parsePeerPoll(peer, url, { ...result, monotonicMs: monotonicNow() });
+    let polled = parsePeerPoll(peer, url, { ...result, monotonicMs: monotonicNow() });
+    if (polled.outcome.kind === 'answer')
+      polled = { ...polled, outcome: { kind: 'answer', answer: this.#fitted(polled.outcome.answer, peer) } };
     this.#onChange(this.states.record(polled), polled.endMs);
     this.#observe(monotonicNow());
     // A peer that has stopped polling still answers, but its answer does not count (D154).

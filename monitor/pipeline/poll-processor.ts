@@ -1,13 +1,14 @@
 import type { CacheName } from '../../common/ids.ts';
 import { LogThrottle } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
+import { hasMoved } from '../../common/traffic-ops/cache-identity.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { finish, type Work } from '../../common/work.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { needsOtherFamily, retryDelayMs } from '../health/early-polls.ts';
 import { isLastSentPollRecent } from '../health/local-polls.ts';
-import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
 import { RecentPolls } from '../history/recent-polls.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
@@ -175,10 +176,11 @@ export class PollProcessor {
       .catch(onFault);
   }
 
-  /** Drops the answer if a snapshot replaced the machine while the answer was queued. */
+  /** Drops the answer if a snapshot moved the cache while the answer was queued. */
   *#handleQueued(poll: ParsedPoll, result: PollResult, onArrival: MonitoredCache | undefined): Work {
     const current = this.#options.states.get(poll.cache)?.monitored;
-    const isReplaced = onArrival !== undefined && current !== undefined && !isSameMachine(onArrival, current);
+    const isReplaced =
+      onArrival !== undefined && current !== undefined && hasMoved(onArrival.server, current.server);
     if (this.#isStopped || isReplaced) return;
     this.#handle(poll, result);
     if (poll.poller === 'stat' && poll.outcome.kind === 'sample')

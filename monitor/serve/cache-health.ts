@@ -11,7 +11,7 @@ import { type Reply, textError, unavailable } from './http/reply.ts';
 import { decodedPath, quoted } from './http/url.ts';
 import { noVerdictsReason, type Served } from './served.ts';
 
-type Source = Pick<Served, 'states' | 'combined' | 'peering' | 'groups'>;
+type Source = Pick<Served, 'states' | 'combined' | 'peering' | 'groups' | 'snapshots'>;
 type Index = ReadonlyMap<string, readonly CacheState[]>;
 
 const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
@@ -24,7 +24,7 @@ export function cacheHealthRoute(source: Source): Route {
     if (named !== undefined) return [named];
     const index = indexes.get(states.configured) ?? indexOf(states.configured);
     indexes.set(states.configured, index);
-    return index.get(keyOf(typed)) ?? [];
+    return (index.get(keyOf(typed)) ?? []).filter((state) => isPublished(source, state, typed));
   };
   return {
     path: '/api/cache-health',
@@ -54,6 +54,16 @@ export function cacheHealthRoute(source: Source): Route {
       };
     },
   };
+}
+
+/** Returns false for the new address of a cache whose verdict may still be that of the old one. */
+function isPublished({ snapshots }: Source, { monitored }: CacheState, typed: string): boolean {
+  const [from, family] = [snapshots.moves.movingFrom(monitored.name), familyOf(typed)];
+  return (
+    from === undefined ||
+    family === undefined ||
+    keyOf(findServiceAddresses(from)[family] ?? '') === keyOf(typed)
+  );
 }
 
 /** Returns the verdict that routers get. */

@@ -1,5 +1,6 @@
 import { withoutCredentials } from '../../common/secrets.ts';
-import type { CacheServer, MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
+import { encodeCache } from '../../common/traffic-ops/decode-servers.ts';
+import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
 import type { OpsSettings } from '../config/settings.ts';
 import { int64 } from '../health/go-numbers.ts';
 import { objectParts } from './http/pieces.ts';
@@ -25,7 +26,7 @@ const masked = (text: string): string => (text === '' ? '' : '*****');
 /** Writes `/api/monitor-config`: the current monitoring config in the Go monitor's format. */
 export function* monitorConfigParts(config: MonitoringConfig): Generator<string> {
   yield '{"TrafficServer":';
-  yield* mapParts(config.caches, cacheServer);
+  yield* mapParts(config.caches, encodeCache);
   yield ',"CacheGroup":';
   yield* mapParts(config.cachegroups, (coordinates, name) => ({ name, coordinates }));
   yield `,"Config":${JSON.stringify(Object.fromEntries(config.parameters))},"TrafficMonitor":`;
@@ -54,33 +55,6 @@ export function* monitorConfigParts(config: MonitoringConfig): Generator<string>
   yield ',"Topology":';
   yield* config.topologies.size === 0 ? ['null'] : mapParts(config.topologies, (nodes) => ({ nodes }));
   yield '}';
-}
-
-function cacheServer(server: CacheServer): unknown {
-  const { name, fqdn, status, cachegroup, port, httpsPort, type, hashId, deliveryServices, interfaces } =
-    server;
-  return {
-    cachegroup,
-    ...unlessEmpty(
-      'deliveryServices',
-      deliveryServices.map((xmlId) => ({ xmlId })),
-    ),
-    fqdn,
-    hashId,
-    hostName: name,
-    ...(httpsPort === 0 ? {} : { httpsPort }),
-    interfaces: interfaces.map(({ addresses, maxBandwidth, monitor, mtu, name: interfaceName }) => ({
-      ipAddresses: addresses,
-      maxBandwidth,
-      monitor,
-      mtu,
-      name: interfaceName,
-    })),
-    port,
-    profile: server.profile,
-    status,
-    type,
-  };
 }
 
 function profile({ name, type, thresholds, ...parameters }: Profile): unknown {

@@ -25,29 +25,45 @@ export interface CrStatesViews {
   readonly local: CrStatesView;
 }
 
-/** @param group null in legacy mode, where a monitor reports on all caches */
+/**
+ * @param group null in legacy mode, where a monitor reports on all caches
+ * @param newNames returns the former names that routers may still know, each with the current one
+ */
 export function crStatesViews(
   states: CacheStates,
   combined: CombinedStates,
   group: GroupVerdicts | null,
+  newNames: () => NewNames = () => [],
 ): CrStatesViews {
+  const all = viewOf(() => withFormerNames(combined, newNames()), combined.deliveryServices);
   if (group === null) {
     const raw = viewOf(
       () => states.sorted,
       combined.localServices,
       () => combined.stays(Date.now()),
     );
-    return { all: combined, raw, local: combined };
+    return { all, raw, local: combined };
   }
   const ownCaches = (): CrStatesView['sorted'] =>
     states.sorted.filter(({ monitored }) => group.hasOwnVerdict(monitored.name));
   const groupCaches = (): CrStatesView['sorted'] =>
     combined.sorted.filter(({ monitored }) => group.hasGroupVerdict(monitored.name));
   return {
-    all: combined,
+    all,
     raw: viewOf(ownCaches, combined.localServices),
     local: viewOf(groupCaches, combined.deliveryServices),
   };
+}
+
+type NewNames = Iterable<readonly [former: CacheName, current: CacheName]>;
+
+function withFormerNames(combined: CombinedStates, newNames: NewNames): CrStatesView['sorted'] {
+  const former = [...newNames].flatMap(([name, current]) => {
+    const cache = combined.get(current);
+    return cache ? { monitored: { name }, verdict: cache.verdict, lastPollMs: cache.lastPollMs } : [];
+  });
+  if (former.length === 0) return combined.sorted;
+  return [...combined.sorted, ...former].sort((a, b) => (a.monitored.name < b.monitored.name ? -1 : 1));
 }
 
 const viewOf = (

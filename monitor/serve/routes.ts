@@ -35,6 +35,7 @@ import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
 import { marksOf } from './protection-marks.ts';
 import { noVerdictsReason, type Served } from './served.ts';
+import { snapshotStateRoute } from './snapshot-state.ts';
 import { servedCache } from './statistics/cache-document.ts';
 import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from './statistics/routes.ts';
 import { targetsRoute } from './targets.ts';
@@ -59,7 +60,10 @@ export function createRoutes(served: Served): readonly Route[] {
     const writer = new CrStatesWriter(view);
     return stateBody(() => writer.write());
   };
-  const views = crStatesViews(states, combined, served.groups);
+  // Traffic Router cannot use the CrConfig of a CDN file, so no client lags behind its names.
+  const views = crStatesViews(states, combined, served.groups, () =>
+    served.snapshot()?.monitoring.isFromFile ? [] : served.snapshots.moves.newNames,
+  );
   const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
   const crStates = (query: Query): ResponseBody =>
     (query.has('raw') ? raw : query.has('local') && served.groups !== null ? local : all).current();
@@ -173,6 +177,7 @@ export function createRoutes(served: Served): readonly Route[] {
       isUngated: true,
       answer: ({ query }) => queueReport(() => observationsReply(query, served.groups)),
     },
+    snapshotStateRoute(served),
     targetsRoute(served),
     ...valuesRoutes(served, 'main'),
     ...webUiRoutes(served, values),
@@ -189,6 +194,7 @@ export const createSiteRoutes = (served: Served): readonly Route[] => [
     answer: ({ query }) =>
       queueReport(() => observationsReply(query, served.groups, { site: { split: '', cursorOf: '' } })),
   },
+  snapshotStateRoute(served),
   siteStatisticsRoute(statisticsOf(served)),
   ...valuesRoutes(served, 'site'),
 ];

@@ -18,6 +18,8 @@ import type { CombinedStates } from '../peers/combined-states.ts';
 import type { ErrorOutliers } from '../peers/error-outliers.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerContact, PeerStates } from '../peers/peer-states.ts';
+import type { Moves } from '../snapshot-sync/moves.ts';
+import type { SnapshotSync } from '../snapshot-sync/snapshot-sync.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { RemoteDetails } from '../values/remote-details.ts';
 import type { ValuesExchange } from '../values/values-exchange.ts';
@@ -100,6 +102,9 @@ export interface Served {
   readonly routers: RouterActivity;
   readonly starts: Pick<MonitorStarts, 'wasStopped'>;
   readonly settings: () => Settings;
+  readonly snapshots: Pick<SnapshotSync, 'state' | 'differingFiles'> & {
+    readonly moves: Pick<Moves, 'newNames' | 'movingFrom'>;
+  };
   readonly snapshot: () => Snapshot | null;
   readonly trafficOps: () => TrafficOpsStatus;
   readonly history: () => readonly SnapshotHistoryEntry[];

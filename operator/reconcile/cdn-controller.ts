@@ -217,6 +217,8 @@ export class CdnController {
       userAgent,
       shrinkHoldMs: settings.snapshotShrinkHoldMs,
       trial: monitorsTrial(() => this.#testers(cdn, access.url)),
+      isReleased: (id) =>
+        this.#testers(cdn, access.url).some(({ report }) => report.reach?.snapshotId === id),
       maxBytes: settings.trafficOpsMaxBytes,
       kept,
       log: this.#logOf(cdn),

@@ -36,7 +36,7 @@ describe("the operator's trial of a snapshot", () => {
   ];
   for (const [what, testers, expected] of cases)
     it(what, async () => {
-      const changes = { inForce: fresh, fresh, caches: [], polled: 0 };
+      const changes = { inForce: fresh, fresh, caches: new Map(), polled: 0 };
       assert.deepEqual(await monitorsTrial(() => testers)(changes, AbortSignal.abort()), expected);
     });
 });

@@ -14,6 +14,7 @@ const schema = Type.Object({
       failure: orNull(Type.Object({ lost: Type.Number(), reason: Type.String() })),
     }),
   ),
+  snapshotId: Type.Optional(Type.String()),
   lostFamily: orNull(Type.Union([Type.Literal('ipv4'), Type.Literal('ipv6')])),
   caches: Type.Object({
     answering: Type.Number(),

@@ -32,6 +32,7 @@ export interface KeeperOptions {
   readonly shrinkHoldMs: number;
   /** Decides about a snapshot that changes how caches are polled. */
   readonly trial?: TrafficOpsFeedOptions['trial'];
+  readonly isReleased?: TrafficOpsFeedOptions['isReleased'];
   /** Maximum size of a Traffic Ops response, or undefined for the default. */
   readonly maxBytes?: number | undefined;
   /** The ConfigMaps in which the last snapshot was kept, in any order. */
@@ -206,6 +207,7 @@ export class SnapshotKeeper {
       fallbackIntervalMs: 5000,
       shrinkHoldMs: this.#options.shrinkHoldMs,
       trial: this.#options.trial,
+      isReleased: this.#options.isReleased,
       maxBytes: this.#options.maxBytes,
       historyCount: 1,
       log,

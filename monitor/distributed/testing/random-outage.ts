@@ -18,7 +18,7 @@ type Changes = Readonly<Record<string, () => void>>;
 
 const ROOM_MS = 2;
 
-function drawOptions(random: Random): CdnOptions {
+export function drawOptions(random: Random): CdnOptions {
   const perhaps = <Part>(share: number, part: Part): Part | null => (random() < share ? part : null);
   const size = (): number => integerBetween(random, 1, 4);
   const members = pick(random, [1, 1, 1, 2]);
@@ -46,7 +46,7 @@ function drawOptions(random: Random): CdnOptions {
 }
 
 /** With three monitors, the quorum is 1. */
-function inLegacyMode({ groups }: CdnOptions): Partial<CdnOptions> {
+export function inLegacyMode({ groups }: CdnOptions): Partial<CdnOptions> {
   const names = Object.entries(groups).flatMap(([group, { members }]) =>
     Array.from({ length: members }, (_, index) => `${group}-${index}`),
   );

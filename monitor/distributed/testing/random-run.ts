@@ -2,9 +2,11 @@
 
 import { stackOf } from '../../../common/log.ts';
 import { compareWithLegacy } from './beside-legacy.ts';
+import { checkEdit } from './edit-checks.ts';
 import type { Fail } from './promises.ts';
 import { LOST_OWNER_MS, Promises, SETTLED_MS } from './promises.ts';
 import type { Kind } from './random-cdn.ts';
+import { RandomEdit } from './random-edit.ts';
 import { RandomFaults } from './random-faults.ts';
 import { RandomOutage } from './random-outage.ts';
 import { Reference, SETTLING_MS } from './reference.ts';
@@ -23,20 +25,32 @@ const ROUNDS = 3;
 
 /** The same kind and seed always give the same result. */
 export async function runSeed(kind: Kind, seed: number): Promise<RunResult> {
-  const faults = kind === 'outages' ? new RandomOutage(seed, 'groups') : new RandomFaults(kind, seed);
-  const { cdn, timeline } = faults;
+  const [{ cdn, timeline }, run] = draw(kind, seed);
   let failure: string | null = null;
   const fail: Fail = (monitor, cache, text) => {
     failure ??= `npm run simulate -- ${kind} --seed ${seed}\n${timeline.explain(monitor, cache, text)}`;
   };
   cdn.onVerdict = (monitor, cache) => timeline.addVerdict(monitor, cache);
-  const check = kind === 'mixed' ? compare : checkPromises;
-  const run = faults instanceof RandomOutage ? compareWithLegacy(faults, seed, fail) : check(faults, fail);
-  const counts = await run.catch((error: unknown) => {
+  const counts = await run(fail).catch((error: unknown) => {
     fail('', '', stackOf(error));
     return new Map<string, number>();
   });
   return { failure, counts, timeline: timeline.toString() };
+}
+
+type Run = (fail: Fail) => Promise<RunResult['counts']>;
+
+function draw(kind: Kind, seed: number): [Pick<RandomFaults, 'cdn' | 'timeline'>, Run] {
+  if (kind === 'outages') {
+    const outage = new RandomOutage(seed, 'groups');
+    return [outage, (fail) => compareWithLegacy(outage, seed, fail)];
+  }
+  if (kind === 'snapshots') {
+    const edit = new RandomEdit(seed);
+    return [edit, (fail) => checkEdit(edit, fail)];
+  }
+  const faults = new RandomFaults(kind, seed);
+  return [faults, (fail) => (kind === 'mixed' ? compare : checkPromises)(faults, fail)];
 }
 
 /** Applies one fault or several. Some overlap with the reaction to the one before. */

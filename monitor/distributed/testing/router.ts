@@ -39,26 +39,43 @@ const CR_CONFIG_MS = 60_000;
 /** A monitor that has not answered by then has missed its turn. */
 const TIMEOUT_MS = 1000;
 
+/** `hashId` is the name in the first snapshot. */
+type ContentServer = { readonly hashId: string; readonly ip: string; readonly port: number };
+
 interface CrConfig {
-  readonly contentServers: Readonly<Record<string, unknown>>;
+  readonly contentServers: Readonly<Record<string, ContentServer>>;
   readonly stats: { readonly date: number };
 }
 
 /** Does what Traffic Router does. It reaches every monitor, asks them in turn, and uses only answers with 200. */
 export class Router {
+  /** The monitor whose states it has. */
+  source: SimulatedMonitor | null = null;
   readonly #cdn: SimulatedCdn;
+  readonly #crConfigMs: number;
   #crConfig: CrConfig = { contentServers: {}, stats: { date: 0 } };
   #crConfigDueMs = 0;
   #states: Readonly<Record<string, { readonly isAvailable: boolean }>> = {};
   #turn = 0;
 
-  constructor(cdn: SimulatedCdn) {
+  constructor(cdn: SimulatedCdn, crConfigMs = CR_CONFIG_MS) {
+    this.#crConfigMs = crConfigMs;
     this.#cdn = cdn;
   }
 
   /** Returns true if it sends clients to a cache. One that is missing from either document is down. */
   uses(cache: string): boolean {
-    return cache in this.#crConfig.contentServers && this.#states[cache]?.isAvailable === true;
+    return this.#states[this.serverOf(cache)?.name ?? '']?.isAvailable === true;
+  }
+
+  /** Returns a cache's entry in the CrConfig, where it may have a new name. */
+  serverOf(cache: string): (ContentServer & { readonly name: string }) | undefined {
+    const found = Object.entries(this.#crConfig.contentServers).find(([, { hashId }]) => hashId === cache);
+    return found && { ...found[1], name: found[0] };
+  }
+
+  get snapshotDate(): number {
+    return this.#crConfig.stats.date;
   }
 
   /** Asks the next monitor, and lets `READ_MS` pass. */
@@ -71,12 +88,12 @@ export class Router {
       return answer?.status === 200 ? answer.body : null;
     };
     const states = await get('/publish/CrStates');
-    if (states !== null) this.#states = JSON.parse(states).caches;
+    if (states !== null) [this.#states, this.source] = [JSON.parse(states).caches, monitor];
     const config = startMs < this.#crConfigDueMs ? null : await get('/publish/CrConfig');
     if (config !== null) {
       const next: CrConfig = JSON.parse(config);
       if (next.stats.date > this.#crConfig.stats.date) this.#crConfig = next;
-      this.#crConfigDueMs = startMs + CR_CONFIG_MS;
+      this.#crConfigDueMs = startMs + this.#crConfigMs;
     }
     await this.#cdn.run(startMs + READ_MS - clock.nowMs);
   }

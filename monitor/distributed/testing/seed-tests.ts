@@ -4,7 +4,13 @@ import type { Kind } from './random-cdn.ts';
 import { runSeed } from './random-run.ts';
 
 /** The number of seeds of each kind that `npm test` runs. */
-export const SAMPLE: Readonly<Record<Kind, number>> = { groups: 2, sites: 2, mixed: 4, outages: 2 };
+export const SAMPLE: Readonly<Record<Kind, number>> = {
+  groups: 2,
+  sites: 2,
+  mixed: 4,
+  outages: 2,
+  snapshots: 2,
+};
 
 export const seedsFrom = (first: number, length: number): number[] =>
   Array.from({ length }, (_, index) => first + index);

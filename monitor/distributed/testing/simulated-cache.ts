@@ -1,7 +1,7 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { response } from './plain-http.ts';
-import { addressOf, type World, type WorldMonitor } from './world.ts';
+import { addressOf, type Edit, type World, type WorldMonitor } from './world.ts';
 
 export type CacheHealth =
   | 'healthy'
@@ -39,6 +39,9 @@ const REFRESH_MS = 5000;
 export class SimulatedCache {
   readonly name: CacheName;
   readonly addresses: Readonly<Record<Family, string>>;
+  readonly newAddresses: Readonly<Record<Family, string>>;
+  /** The edits of a snapshot for which it is not prepared. */
+  lacks: readonly Edit[] = [];
   /** Its cachegroup in the first snapshot. */
   readonly firstCachegroup: string;
   cachegroup: string;
@@ -70,6 +73,7 @@ export class SimulatedCache {
     this.firstCachegroup = this.cachegroup = place.cachegroup;
     this.site = place.site;
     this.addresses = { ipv4: addressOf('cache', index), ipv6: `2001:db8::1:${index.toString(16)}` };
+    this.newAddresses = { ipv4: addressOf('movedCache', index), ipv6: `2001:db8::2:${index.toString(16)}` };
     this.#countedMs = world.clock.nowMs;
   }
 

@@ -38,6 +38,7 @@ const RULES: Rules = {
   groupsPerSite: 0,
   pollingProtocols: {},
   modes: {},
+  unguarded: [],
   clockErrorMs: 3_600_000,
 };
 

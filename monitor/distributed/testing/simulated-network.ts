@@ -8,7 +8,7 @@ import { plainServer, response, targetOf } from './plain-http.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { MonitorWorld, SimulatedMonitor } from './simulated-monitor.ts';
 import { SimulatedTrafficOps } from './simulated-traffic-ops.ts';
-import { addressOf, type PathState, PORTS, type SimulatedSnapshot } from './world.ts';
+import { addressOf, NEW_PATH, type PathState, PORTS, type SimulatedSnapshot } from './world.ts';
 
 export interface NetworkWorld extends MonitorWorld {
   readonly caches: readonly SimulatedCache[];
@@ -30,8 +30,9 @@ interface Server extends Pick<Route, 'fate' | 'accept' | 'onData'> {
   readonly place: string;
 }
 
-/** Go monitors exchange only `/publish/CrStates`, and answer an unknown route with their web page. */
-const NEW_ROUTES = /^\/api\//;
+/** Go monitors request only `/publish/CrStates`, and answer an unknown route with their web page. */
+const API_ROUTES = /^\/api\//;
+const NEW_ROUTES = /^\/api\/(?!crconfig-history|monitor-config)/;
 const GO_PAGE = response(200, '<!DOCTYPE html>\n', 'Content-Type: text/html');
 
 const UI_ROUTES = /^\/api\/(cache-values|history)/;
@@ -56,7 +57,8 @@ export class SimulatedNetwork {
     }));
     for (const cache of world.caches)
       for (const family of world.rules.families)
-        this.#servers.set(cache.addresses[family], (from, port) => this.#cache(from, cache, family, port));
+        for (const host of [cache.addresses[family], cache.newAddresses[family]])
+          this.#servers.set(host, (from, port) => this.#cache(from, cache, family, host, port));
     for (const [index, { name: group, members }] of world.document.groups.entries()) {
       for (const { name, host } of members)
         this.#servers.set(host, (from, port) => this.#monitor(from, name, group, port));
@@ -82,7 +84,7 @@ export class SimulatedNetwork {
     };
   }
 
-  #cache(from: SimulatedMonitor, cache: SimulatedCache, family: Family, port: number): Server {
+  #cache(from: SimulatedMonitor, cache: SimulatedCache, family: Family, host: string, port: number): Server {
     const world = this.#world;
     const path = (): PathState => (from.mode === 'reference' ? 'open' : world.pathOf(from, cache, family));
     return {
@@ -90,6 +92,8 @@ export class SimulatedNetwork {
       fate: () => {
         const way = path();
         if (way === 'silent' || way === 'refused') return way;
+        if (host === cache.newAddresses[family] && cache.lacks.includes('address')) return 'silent';
+        if (port === PORTS.newHttp && cache.lacks.includes('port')) return 'refused';
         const isHanging = cache.state === 'hanging' && port === PORTS.service;
         if (cache.state === 'silent' || cache.silentFamily === family || isHanging) return 'silent';
         return cache.state === 'refusing' ? 'refused' : 'open';
@@ -100,6 +104,7 @@ export class SimulatedNetwork {
           lateMs === 0 ? sendNow : (bytes: Buffer) => world.clock.after(lateMs, () => sendNow(bytes));
         if (from.mode !== 'reference') this.polls.set(cache.name, (this.polls.get(cache.name) ?? 0) + 1);
         if (path() === 'forbidden') send(response(403));
+        else if (target.startsWith(NEW_PATH) && cache.lacks.includes('path')) send(response(404));
         else if (cache.answer(target, from, family, send))
           from.answeredMs.set(cache.cachegroup, world.clock.nowMs);
       }),
@@ -126,7 +131,7 @@ export class SimulatedNetwork {
         const accept = accepting?.machine.listeners.get(port);
         if (accept === undefined) return () => connection.reset();
         if (from.mode === 'go' || accepting?.mode === 'go')
-          return without(NEW_ROUTES, GO_PAGE, accept)(connection);
+          return without(from.mode === 'go' ? API_ROUTES : NEW_ROUTES, GO_PAGE, accept)(connection);
         return (world.rules.hasUiRoutes ? accept : without(UI_ROUTES, response(404), accept))(connection);
       },
       onData: (bytes, to) => {

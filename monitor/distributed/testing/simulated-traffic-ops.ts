@@ -4,7 +4,9 @@ import { FAILED_DISKS, SERVICES, type SimulatedCache } from './simulated-cache.t
 import {
   addressOf,
   CDN,
+  type Edit,
   type Mode,
+  NEW_PATH,
   PORTS,
   type SimulatedSnapshot,
   type World,
@@ -41,14 +43,19 @@ export class SimulatedTrafficOps {
   }
 
   /** Only the caches of the first cachegroup serve `images`. */
-  #servers({ statuses, moves }: SimulatedSnapshot) {
+  #servers({ statuses, moves, edits }: SimulatedSnapshot) {
     const { families, interfaceName } = this.#world.rules;
     const listed = this.#caches.filter(({ name }) => statuses.get(name) !== 'missing');
-    return listed.map(({ name, firstCachegroup, addresses }) => {
+    return listed.map(({ name, firstCachegroup, ...cache }) => {
+      const isNew = (edit: Edit): boolean => edits?.get(name)?.includes(edit) === true;
+      const hostname = isNew('name') ? `${name}-new` : name;
+      const addresses = isNew('address') ? cache.newAddresses : cache.addresses;
       const ipAddresses = families.map((family) => ({ address: addresses[family], serviceAddress: true }));
       const services = firstCachegroup === this.#caches[0]?.firstCachegroup ? SERVICES : ['video'];
       return {
-        ...{ hostname: name, fqdn: `${name}.cdn.test`, port: PORTS.http, profile: 'EDGE', type: 'EDGE' },
+        ...{ hostname, hashId: name, fqdn: `${hostname}.cdn.test`, type: 'EDGE' },
+        port: isNew('port') ? PORTS.newHttp : PORTS.http,
+        profile: isNew('path') ? 'NEW' : 'EDGE',
         status: statuses.get(name) ?? 'REPORTED',
         cachegroup: moves?.get(name) ?? firstCachegroup,
         interfaces: [{ name: interfaceName, monitor: true, maxBandwidth: 5_000_000, ipAddresses }],
@@ -58,10 +65,12 @@ export class SimulatedTrafficOps {
   }
 
   #crConfig(snapshot: SimulatedSnapshot): object {
-    const servers = this.#servers(snapshot).map(({ hostname, cachegroup, status, type }) => [
-      hostname,
-      { cacheGroup: cachegroup, status, type },
-    ]);
+    const servers = this.#servers(snapshot).map(
+      ({ hostname, cachegroup, status, type, hashId, port, interfaces }) => [
+        hostname,
+        { cacheGroup: cachegroup, status, type, hashId, port, ip: interfaces[0]?.ipAddresses[0]?.address },
+      ],
+    );
     return { contentServers: Object.fromEntries(servers), stats: { CDN_name: CDN, date: snapshot.date } };
   }
 
@@ -89,7 +98,12 @@ export class SimulatedTrafficOps {
       trafficServers: this.#servers(snapshot),
       trafficMonitors: mode === 'reference' ? [] : monitors,
       cacheGroups: places,
-      profiles: [{ name: 'EDGE', type: 'EDGE', parameters: this.#cacheParameters(snapshot) }],
+      profiles: [
+        { name: 'EDGE', type: 'EDGE', parameters: this.#cacheParameters(snapshot.pollingPath) },
+        ...(snapshot.edits
+          ? [{ name: 'NEW', type: 'EDGE', parameters: this.#cacheParameters(NEW_PATH) }]
+          : []),
+      ],
       deliveryServices: SERVICES.map((xmlId) => ({
         ...{ xmlId, status: 'REPORTED', type: 'HTTP', totalKbpsThreshold: SERVICE_LIMIT_KBPS },
         hostRegexes: [`.*\\.${xmlId}\\..*`],
@@ -98,7 +112,7 @@ export class SimulatedTrafficOps {
     };
   }
 
-  #cacheParameters({ pollingPath = '/_astats' }: SimulatedSnapshot): object {
+  #cacheParameters(pollingPath = '/_astats'): object {
     const { format, timeoutMs, protection, hasServiceUrl, hasStatPolls, queryTimeMs } = this.#world.rules;
     return {
       'health.polling.url': `http://\${hostname}${pollingPath}?application=&inf.name=\${interface_name}`,

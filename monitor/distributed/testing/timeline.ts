@@ -27,7 +27,7 @@ export class Timeline {
     const text = this.#dated(
       `  ${monitor.name} has ${cache} ${state}: ${statusText(monitor.verdictOn(cache))}`,
     );
-    this.#lines.push({ text, about: `${monitor.name} ${cache}` });
+    this.#lines.push({ text, about: `${monitor.name} ${cache.replace(/-new$/, '')}` });
   }
 
   /** Returns the faults, the last verdicts on a cache, and then the failure. An empty `monitor` stands for all. */

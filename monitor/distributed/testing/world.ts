@@ -31,6 +31,8 @@ export interface Rules extends VerdictRules {
   readonly pollingProtocols: Readonly<Record<string, PollingProtocol>>;
   /** Keyed by monitor. The others are `distributed`. */
   readonly modes: Readonly<Record<string, Mode>>;
+  /** The monitors that hold no snapshot back, like Go's and the first releases. */
+  readonly unguarded: readonly string[];
   /** Each monitor's clock is wrong by up to this much. */
   readonly clockErrorMs: number;
 }
@@ -49,7 +51,14 @@ export interface SimulatedSnapshot {
   readonly moves?: ReadonlyMap<string, string>;
   /** The path in `health.polling.url`. Caches send their payload only for those that begin with the default. */
   readonly pollingPath?: string;
+  /** What is new about each cache. */
+  readonly edits?: ReadonlyMap<string, readonly Edit[]>;
 }
+
+/** A new `path` is `NEW_PATH`, in a second profile. */
+export type Edit = 'name' | 'address' | 'port' | 'path';
+
+export const NEW_PATH = '/_astats-new';
 
 export interface World {
   readonly clock: SimulatedClock;
@@ -67,9 +76,9 @@ export interface WorldMonitor {
 
 export const CDN = 'cdn-1';
 
-export const PORTS = { http: 80, service: 8080, site: 8443 } as const;
+export const PORTS = { http: 80, newHttp: 81, service: 8080, site: 8443 } as const;
 
-const NETWORKS = { cache: 1, monitor: 2, site: 3, trafficOps: 4 } as const;
+const NETWORKS = { cache: 1, monitor: 2, site: 3, trafficOps: 4, movedCache: 5 } as const;
 
 /** Returns the IPv4 address of a server. No packet leaves the process. */
 export const addressOf = (kind: keyof typeof NETWORKS, index = 0): string =>

@@ -3,6 +3,7 @@ import { isAhead } from '../../../common/traffic-ops/cr-config.ts';
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
 import { parseServerStatus, type Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import { isMassLoss } from '../../../common/traffic-ops/shrink-guard.ts';
+import { withOtherStatuses } from '../../peers/other-snapshots.ts';
 import type { Report, ReportRequest, SnapshotStatuses } from './report-format.ts';
 
 type Servers = Snapshot['monitoring']['caches'];
@@ -10,11 +11,15 @@ type Servers = Snapshot['monitoring']['caches'];
 type Dates = Pick<ReportRequest, 'snapshotDate' | 'heldBackDate'>;
 type News = Pick<Report, 'snapshot' | 'heldBack'>;
 
-/** Gives the caches of this monitor's snapshot their statuses from the newest snapshot that any monitor has. */
+/**
+ * Gives the caches of this monitor's snapshot their statuses from the newest snapshot that any monitor has. A CDN
+ * file takes no part, because its time does not show which copy is newer.
+ */
 export class NewestStatuses {
   #own: { readonly date: number; readonly servers: Servers } = { date: 0, servers: new Map() };
   #newer: SnapshotStatuses | null = null;
   #newerGroup = '';
+  #isFile = false;
   /** The newest snapshot that any monitor holds back. It counts on top of the others, while it is newer. */
   #heldBack: SnapshotStatuses = { date: 0, statuses: [] };
   /** The statuses that differ from those in the own snapshot. */
@@ -27,7 +32,10 @@ export class NewestStatuses {
 
   /** The dates for a request to another monitor. */
   get dates(): Dates {
-    return { snapshotDate: this.date, heldBackDate: this.#heldBack.date };
+    return {
+      snapshotDate: this.#isFile ? Number.MAX_SAFE_INTEGER : this.date,
+      heldBackDate: this.#heldBack.date,
+    };
   }
 
   /** The newer snapshot whose statuses are in force and the group that reported it, or null if there is none. */
@@ -44,24 +52,21 @@ export class NewestStatuses {
   apply(snapshot: Snapshot): Snapshot {
     const { crConfig, monitoring, heldBack } = snapshot;
     this.#own = { date: crConfig.stats.date ?? 0, servers: monitoring.caches };
-    if (this.#own.date >= this.date) this.#newer = null;
+    this.#isFile = monitoring.isFromFile === true;
+    if (this.#isFile || this.#own.date >= this.date) this.#newer = null;
+    if (this.#isFile) return snapshot;
     if (heldBack !== undefined && heldBack.date >= this.#heldBack.date)
       this.#heldBack = statusesOf(
         heldBack.date,
         heldBack.caches.flatMap((name) => monitoring.caches.get(name) ?? []),
       );
     this.#findChanges();
-    if (this.#changes.size === 0) return snapshot;
-    const caches = new Map(monitoring.caches);
-    for (const [name, status] of this.#changes) {
-      const server = caches.get(name);
-      if (server !== undefined) caches.set(name, { ...server, status });
-    }
-    return { ...snapshot, monitoring: { ...monitoring, caches } };
+    return withOtherStatuses(snapshot, this.#changes);
   }
 
   /** Takes another monitor's statuses if they are newer. Returns true if the snapshot must be applied again. */
   offer({ snapshot, heldBack }: News, wallMs: number, group = ''): boolean {
+    if (this.#isFile) return false;
     const before = this.#changes;
     if (snapshot !== undefined && isNewer(snapshot.date, this.date, wallMs)) {
       this.#newer = snapshot;
@@ -80,6 +85,7 @@ export class NewestStatuses {
 
   /** Returns the statuses in force that another monitor lacks. */
   newsFor({ snapshotDate, heldBackDate = Number.POSITIVE_INFINITY }: Dates, wallMs: number): News {
+    if (this.#isFile) return {};
     const knownDate = Math.max(snapshotDate, heldBackDate, this.date);
     return {
       ...(isNewer(this.date, snapshotDate, wallMs) && {

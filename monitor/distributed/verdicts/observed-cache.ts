@@ -1,8 +1,8 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
+import { movedFamilies } from '../../../common/traffic-ops/cache-identity.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
-import { isSameMachine } from '../../health/monitored-cache.ts';
 import { levelOver } from '../../health/overload.ts';
 import { sameVerdict } from '../../health/verdict.ts';
 import type { Observer } from './observation.ts';
@@ -92,10 +92,15 @@ export class Address {
     this.#monitored = cache.state.monitored;
   }
 
+  /** True if the cache's new config has another address or port, of which this object knows nothing. */
+  get hasMoved(): boolean {
+    return movedFamilies(this.#monitored.server, this.cache.state.monitored.server).includes(this.family);
+  }
+
   /** Applies a new config of the cache. */
   follow(cache: ObservedCache, nowMs: number): void {
     const { monitored } = cache.state;
-    if (cache.cachegroup !== this.cache.cachegroup || !isSameMachine(this.#monitored, monitored)) {
+    if (cache.cachegroup !== this.cache.cachegroup) {
       this.path = pathKey(this.family, cache.cachegroup);
       this.endLastState(nowMs);
     }
@@ -123,7 +128,7 @@ export class Address {
     this.last = one.atMs > this.#endedMs ? one : null;
   }
 
-  /** Ends the last state, because the cache has moved or has failed while it was out of service. */
+  /** Ends the last state, because the cache is in another cachegroup or has failed while it was out of service. */
   endLastState(timeMs: number): void {
     this.#endedMs = Math.max(this.#endedMs, timeMs);
     if (this.last !== null) this.keepLastState(this.last);

@@ -49,9 +49,9 @@ export class ObservedCaches {
     this.deputies = this.#waits.deputies;
   }
 
-  /** Follows the caches of `CacheStates`. Those that remain keep their observations. */
+  /** Follows the caches of `CacheStates`. An address that remains keeps its observations. */
   apply(rules: VerdictRules, polling: ReadonlyMap<CacheName, CachePolling>, nowMs: number): void {
-    const before = this.#caches;
+    const before = new Map(Array.from(this.all, (cache) => [cache.state, cache]));
     this.#rules = rules;
     this.#caches = new Map();
     this.#byCachegroup = new Map();
@@ -62,7 +62,7 @@ export class ObservedCaches {
       if (state.phase === 'online') continue;
       const { name, hasIpv4 } = state.monitored;
       const unpollable = { timeoutMs: 0, families: [hasIpv4 ? 'ipv4' : 'ipv6'] } as const;
-      const cache = this.#follow(state, polling.get(name) ?? unpollable, before.get(name), nowMs);
+      const cache = this.#follow(state, polling.get(name) ?? unpollable, before.get(state), nowMs);
       if (!polling.has(name)) this.unpollable.push(cache);
       this.#caches.set(cache.name, cache);
       this.notable.add(cache);
@@ -143,7 +143,9 @@ export class ObservedCaches {
     const rules = this.#rules;
     if (rules === null) return;
     minimums.inBatch(() => {
-      for (const cache of caches) this.#review(cache, rules, nowMs);
+      // A check may end after a snapshot has replaced its address.
+      for (const cache of caches)
+        if (this.#caches.get(cache.name) === cache) this.#review(cache, rules, nowMs);
     }, wallNow());
   }
 
@@ -222,7 +224,7 @@ export class ObservedCaches {
     const addresses: Address[] = [];
     const cache = { ...polling, name, cachegroup: server.cachegroup, state, addresses, index: 0 };
     for (const family of ['ipv4', 'ipv6'] as const) {
-      const kept = known?.state === state ? known.addresses.find((one) => one.family === family) : undefined;
+      const kept = known?.addresses.find((one) => one.family === family && !one.hasMoved);
       const hasFamily = family === 'ipv4' ? state.monitored.hasIpv4 : state.monitored.hasIpv6;
       if (!polling.families.includes(family) && (kept === undefined || !hasFamily)) continue;
       const address = kept ?? new Address(cache, family, nowMs);

@@ -50,12 +50,16 @@ export function publish(
     from: observer.group === self().group ? observer.name : observer.group,
     receivedMs: isOld && !hasOwnVerdict(state) ? wallNow() - Math.round(nowMs - atMs) : wallNow(),
     errorShare: isOld ? undefined : errorShare,
+    awaited: state.unproven.length === 0 ? undefined : awaitedFamilies(cache),
     replacesOwn: replacesOwn(cache, parts)
       ? { family: latest.address.family, upFrom: upFromOf(parts) }
       : undefined,
   });
   if (hasChanged) onChange();
 }
+
+const awaitedFamilies = ({ addresses }: ObservedCache): readonly Family[] =>
+  addresses.flatMap((one) => (one.decision.by === null && !isUnpolled(one) ? one.family : []));
 
 const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
   addresses.some(({ own }) => own?.result === 'failed');

@@ -16,7 +16,7 @@ import type { CdnVerdictsOptions, VerdictsConfig } from './verdicts-config.ts';
 export interface ReportExchangeOptions
   extends Pick<
     CdnVerdictsOptions,
-    'now' | 'stretch' | 'wallNow' | 'minimums' | 'pollMonitors' | 'notifyPeers' | 'onStatuses'
+    'now' | 'stretch' | 'wallNow' | 'minimums' | 'pollMonitors' | 'notifyPeers' | 'onStatuses' | 'snapshots'
   > {
   readonly config: () => VerdictsConfig | null;
   /** Brings what this monitor knows of itself up to this time. */
@@ -97,6 +97,7 @@ export class ReportExchange {
     const report = {
       version: 1,
       cdn: config.cdn,
+      snapshotId: this.#options.snapshots?.id,
       ...rows,
       ...(reached.length === 0 ? {} : { reached }),
       ...statuses.newsFor(request, wallMs),
@@ -127,7 +128,8 @@ export class ReportExchange {
     const clock = this.#clocks.get(sender) ?? new RemoteClock();
     this.#clocks.set(sender, clock);
     const writtenMs = clock.date(report.cursor, sentMs, arrivedMs);
-    const { monitors, polled, changed } = mergeReport(known, report, writtenMs, nowMs);
+    const nameHere = this.#options.snapshots?.namesOf(name, report.snapshotId) ?? null;
+    const { monitors, polled, changed } = mergeReport(known, report, writtenMs, nowMs, nameHere);
     for (const monitor of monitors) {
       network.cachesReached(monitor.respondedMs, nowMs);
       if (monitor.group !== own && this.#wasInReach(monitor, nowMs))

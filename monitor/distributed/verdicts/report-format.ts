@@ -6,6 +6,19 @@
 import { isJsonObject } from '../../../common/json/fields.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { Findings } from '../../health/cause.ts';
+import {
+  age,
+  checked,
+  flag,
+  integer,
+  listOf,
+  object,
+  optional,
+  orNull,
+  row,
+  type Test,
+  text,
+} from '../../links/shapes.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import type { Observation } from './observation.ts';
 
@@ -49,6 +62,8 @@ export interface Report {
   readonly timeMs: number;
   /** The sender's monotonic clock, for the next request. */
   readonly cursor: number;
+  /** The `snapshotId` whose addresses and ports the rows are about. Absent up to version 0.3.0. */
+  readonly snapshotId?: string | undefined;
   /** The sender is the first. */
   readonly monitors: readonly MonitorRow[];
   readonly verdicts: readonly VerdictRow[];
@@ -166,33 +181,7 @@ export const lacksIn = (flags: number): Observation['lacks'] =>
     ? (['rates', 'statistics'] as const).filter((one) => flags & LACKS[one])
     : undefined;
 
-type Test = (value: unknown) => boolean;
-
-const text: Test = (value) => typeof value === 'string';
-const flag: Test = (value) => typeof value === 'boolean';
-const integer: Test = Number.isSafeInteger;
-const age: Test = (value) => integer(value) && (value as number) >= 0;
 const family: Test = (value) => value === 'ipv4' || value === 'ipv6';
-const orNull =
-  (test: Test): Test =>
-  (value) =>
-    value === null || test(value);
-const listOf =
-  (test: Test): Test =>
-  (value) =>
-    Array.isArray(value) && value.every(test);
-const row =
-  (...tests: Test[]): Test =>
-  (value) =>
-    Array.isArray(value) && tests.every((test, index) => test(value[index]));
-const optional =
-  (test: Test): Test =>
-  (value) =>
-    value === undefined || test(value);
-const object =
-  (tests: Readonly<Record<string, Test>>): Test =>
-  (value) =>
-    isJsonObject(value) && Object.entries(tests).every(([key, test]) => test(value[key]));
 const indexOf =
   (list: unknown): Test =>
   (value) =>
@@ -254,6 +243,7 @@ export function readReport(value: Readonly<Record<string, unknown>>): Report {
     caches: listOf(row(text, family, listOf(observation))),
     summaries: optional(listOf(row(family, observation, listOf(age)))),
     layout: optional(text),
+    snapshotId: optional(text),
     reached: optional(listOf(text)),
     snapshot: optional(statuses),
     heldBack: optional(statuses),
@@ -296,10 +286,4 @@ export function readReportRequest(json = '{}'): ReportRequest {
         listOf(row(text, family, age, age))(list) && (list as unknown[]).length <= MAX_CHECK_REQUESTS,
     },
   );
-}
-
-function checked<T>(value: Readonly<Record<string, unknown>>, tests: Readonly<Record<string, Test>>): T {
-  for (const [key, test] of Object.entries(tests))
-    if (!test(value[key])) throw new Unreadable(`invalid ${key}`);
-  return value as T;
 }

@@ -6,6 +6,7 @@ import { isOlderVerdict, type OlderMonitors } from '../../compat/older-monitors.
 import { parseStatusText } from '../../compat/status-texts.ts';
 import { described } from '../../health/findings.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
+import type { NameHere } from '../../peers/other-snapshots.ts';
 import { cannotMeasure, NEVER, type Observation, type Observer } from './observation.ts';
 import type { ObservedCache } from './observed-cache.ts';
 import type { ObservedCaches } from './observed-caches.ts';
@@ -52,6 +53,7 @@ export function mergeReport(
   report: Report,
   writtenMs: number,
   nowMs: number,
+  nameHere: NameHere | null,
 ): MergedReport {
   const timeOf = (ageMs: number | null): number | null => (ageMs === null ? null : writtenMs - ageMs);
   const monitors = report.monitors.map(
@@ -129,14 +131,16 @@ export function mergeReport(
     polled.set(cache.name, { isKnown: isKnown || known?.isKnown === true, best: better(one, known?.best) });
   };
   for (const [name, family, rows] of report.caches) {
-    const cache = caches.get(cacheName(name));
+    const ownName = nameHere === null ? cacheName(name) : nameHere(cacheName(name));
+    const cache = ownName === null ? undefined : caches.get(ownName);
     if (cache === undefined) continue;
     for (const row of rows) merge(cache, family, observationOf(row), (row[2] & FLAGS.LAST_STATE) !== 0);
   }
   // A new snapshot may have arrived since the request.
   for (const [family, row, runs] of report.layout === caches.layout.hash ? (report.summaries ?? []) : []) {
     const one = observationOf(row);
-    for (const cache of caches.layout.cachesIn(runs)) merge(cache, family, one, false);
+    for (const cache of caches.layout.cachesIn(runs))
+      if (nameHere?.(cache.name) !== null) merge(cache, family, one, false);
   }
   caches.review(merged, nowMs);
   return { monitors, polled, changed };

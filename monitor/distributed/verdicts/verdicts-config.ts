@@ -3,6 +3,7 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { SecondOpinions } from '../../compat/older-monitors.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
+import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
 import type { SitesConfig } from './other-sites.ts';
 import type { ResultRules } from './poll-results.ts';
 import type { ProbeTarget, SendPoll } from './probes.ts';
@@ -11,6 +12,7 @@ import type { VerdictRules } from './timing.ts';
 export interface CdnVerdictsOptions {
   readonly self: MonitorName;
   readonly states: CacheStates;
+  readonly snapshots?: OtherSnapshots;
   readonly minimums: Pick<CombinedStates, 'stays' | 'reviewMinimums' | 'inBatch'>;
   readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
   /** The monotonic clock and the wall clock. */

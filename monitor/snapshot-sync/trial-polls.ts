@@ -4,22 +4,21 @@ import { monotonicNow } from '../../common/time.ts';
 import { withHttpsPorts } from '../../common/traffic-ops/cr-config.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { changedSettings, type PollChanges } from '../../common/traffic-ops/poll-changes.ts';
-import type { Trial, TrialResult } from '../../common/traffic-ops/poll-trials.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
-import { stopsPolls } from '../../common/traffic-ops/shrink-guard.ts';
+import { stopsPolls, type TrialFailure } from '../../common/traffic-ops/shrink-guard.ts';
 import { oneStep } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
+import { AnswerQueue } from '../pipeline/answer-queue.ts';
+import { parseResult } from '../pipeline/parse-poll.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
 import type { FetchOutcome } from '../poll/exchange.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { connectProbe } from '../poll/probe-connection.ts';
-import { AnswerQueue } from './answer-queue.ts';
-import { parseResult } from './parse-poll.ts';
 
-export interface SnapshotTrialOptions {
+export interface TrialPollsOptions {
   readonly userAgent: string;
   readonly settings: () => Pick<
     MonitorSettings,
@@ -27,7 +26,6 @@ export interface SnapshotTrialOptions {
   >;
   readonly secureContext?: ConnectionOptions['secureContext'];
   readonly stalls?: EventLoopStalls;
-  readonly isPolledHere: (cache: CacheName) => boolean;
 }
 
 /** Enough to tell whether a quarter of the caches fails, to within one cache of the sample. */
@@ -43,16 +41,30 @@ interface Tried {
   readonly error: string | null;
 }
 
-/** Returns the trial for the feed of a monitor. */
-export function snapshotTrial(options: SnapshotTrialOptions): Trial {
-  return async (changes, signal) => {
+export interface SampleFailure extends TrialFailure {
+  /** The cache that `reason` names. */
+  readonly cache: CacheName;
+}
+
+/** `silent`: no cache answers with either settings. */
+export type SampleResult = SampleFailure | 'passed' | 'silent';
+
+/** Polls a sample of `caches`, and scales the result up to all changed ones. */
+export type TrySample = (
+  changes: PollChanges,
+  caches: readonly CacheName[],
+  signal: AbortSignal,
+) => Promise<SampleResult>;
+
+export function sampleTrial(options: TrialPollsOptions): TrySample {
+  return async (changes, caches, signal) => {
     const polls = new TrialPolls(options, signal);
     const [before, after] = [withHttpsPorts(changes.inForce), withHttpsPorts(changes.fresh)];
-    const tried = sampleOf(changes, options.isPolledHere).map(async (cache): Promise<Tried[]> => {
+    const tried = sampleOf(caches, after).map(async (cache): Promise<Tried[]> => {
       const errors = await polls.poll(cache, after);
       const failed = [...errors].filter(([, error]) => error !== null);
       if (errors.size > 0 && failed.length === 0) return [{ cache, error: null }];
-      const old = await polls.poll(cache, before);
+      const old = await polls.poll(changes.caches.get(cache) ?? cache, before);
       const isDown = failed.length === errors.size;
       const lost = failed.find(([family]) =>
         isDown ? [...old.values()].includes(null) : old.get(family) === null,
@@ -64,17 +76,13 @@ export function snapshotTrial(options: SnapshotTrialOptions): Trial {
   };
 }
 
-/**
- * Picks caches evenly from the changed ones, so that each profile gets its share. It prefers this monitor's
- * own, because firewalls may hide the caches of other groups.
- */
-function sampleOf({ caches, fresh }: PollChanges, isPolledHere: (cache: CacheName) => boolean): CacheName[] {
-  const own = caches.filter(isPolledHere);
+/** Picks caches evenly, so that each profile gets its share. */
+function sampleOf(caches: readonly CacheName[], config: MonitoringConfig): CacheName[] {
   const keyOf = (cache: CacheName): string => {
-    const server = fresh.monitoring.caches.get(cache);
+    const server = config.caches.get(cache);
     return `${server?.profile} ${server?.cachegroup}`;
   };
-  const sorted = [...Map.groupBy(own.length > 0 ? own : caches, keyOf)]
+  const sorted = [...Map.groupBy(caches, keyOf)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, same]) => same);
   const size = Math.min(SAMPLE_SIZE, sorted.length);
@@ -84,27 +92,28 @@ function sampleOf({ caches, fresh }: PollChanges, isPolledHere: (cache: CacheNam
   return places.flatMap((place) => sorted[place] ?? []);
 }
 
-function resultOf(tried: readonly Tried[], { caches, polled, inForce, fresh }: PollChanges): TrialResult {
+function resultOf(tried: readonly Tried[], { caches, polled, inForce, fresh }: PollChanges): SampleResult {
   if (tried.length === 0) return 'silent';
   const failed = tried.filter(({ error }) => error !== null);
-  const lost = Math.round((caches.length * failed.length) / tried.length);
+  const lost = Math.round((caches.size * failed.length) / tried.length);
   const [first] = failed;
   if (first === undefined || !stopsPolls(lost, polled)) return 'passed';
-  const settings = changedSettings(first.cache, inForce, fresh).join(' and ');
+  const settings = changedSettings(first.cache, inForce, fresh, caches.get(first.cache)).join(' and ');
   return {
     lost,
+    cache: first.cache,
     reason: `the new snapshot changes ${settings}, and then ${failed.length} of ${tried.length} tried caches fail that answer today (${first.cache}: ${first.error})`,
   };
 }
 
 /** Sends single polls, each over a connection of its own. */
 class TrialPolls {
-  readonly #options: SnapshotTrialOptions;
+  readonly #options: TrialPollsOptions;
   readonly #signal: AbortSignal;
   readonly #shapes = new ShapeMemory(0);
   readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
 
-  constructor(options: SnapshotTrialOptions, signal: AbortSignal) {
+  constructor(options: TrialPollsOptions, signal: AbortSignal) {
     this.#options = options;
     this.#signal = signal;
   }

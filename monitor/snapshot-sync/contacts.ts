@@ -1,0 +1,138 @@
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import type { Link, Links, Member } from '../links/links.ts';
+import { isUnknownRoute, MissingRouteError } from '../links/monitor-client.ts';
+import { fetchOlderState } from './older-state.ts';
+import {
+  readSnapshotState,
+  SNAPSHOT_STATE_ROUTE,
+  type SnapshotState,
+  type StateRequest,
+} from './state-format.ts';
+
+/** The pause between two requests over one link: while news spreads, while monitors differ, and otherwise. */
+export const PAUSES_MS = { news: 500, differing: 3000, calm: 15_000 } as const;
+
+/** A list of 100,000 caches would fit. */
+const MAX_BYTES = 128 * 2 ** 20;
+const MAX_TRANSFER_MS = 60_000;
+
+/** Another monitor, with its last answer. */
+export interface Contact extends Member {
+  state: SnapshotState | null;
+  /** The newest snapshot that all its verdicts fit. */
+  provenId?: string;
+  /** `unknown`: it responds, but says nothing of its snapshot. Null until the first request has ended. */
+  outcome: 'answered' | 'unknown' | 'failed' | null;
+  askedMs: number;
+  isRunning: boolean;
+}
+
+export interface ContactsOptions {
+  readonly links: Pick<Links, 'client' | 'missing'>;
+  readonly pauseMs: (contact: Contact) => number;
+  readonly request: (contact: Contact) => StateRequest;
+  /** Called after each request, with null if it has failed. */
+  readonly onResult: (state: SnapshotState | null, request: StateRequest, sentMs: number) => void;
+  readonly onFault: (error: unknown) => void;
+}
+
+export interface ContactsConfig {
+  readonly cdn: string;
+  readonly links: readonly Pick<Link, 'inTurn'>[];
+  readonly timeoutMs: number;
+}
+
+/** Asks one member of each link for the state of its snapshot. Older members pass nothing on, so it asks all of those. */
+export class Contacts {
+  readonly #options: ContactsOptions;
+  readonly #contacts = new Map<string, Contact>();
+  #config: ContactsConfig = { cdn: '', links: [], timeoutMs: 0 };
+
+  constructor(options: ContactsOptions) {
+    this.#options = options;
+  }
+
+  apply(config: ContactsConfig): void {
+    this.#config = config;
+    const urls = new Map<string, string>(
+      config.links.flatMap(({ inTurn }) => inTurn.map(({ name, url }) => [name, url])),
+    );
+    keepOnly(this.#contacts, { has: (name) => urls.get(name) === this.get(name)?.url });
+  }
+
+  get(monitor: string): Contact | undefined {
+    return this.#contacts.get(monitor);
+  }
+
+  /** The member that speaks for each link, and all older ones. */
+  get current(): readonly Contact[] {
+    return this.#config.links.flatMap(({ inTurn }) => {
+      const members = inTurn.map((member) => this.#contactOf(member));
+      const isOlder = (one: Contact): boolean => this.#isOlder(one);
+      const newer = members.filter((one) => !isOlder(one));
+      // The speaker stays while it answers. Otherwise each of the others gets its turn.
+      const byTime = newer.sort((a, b) => a.askedMs - b.askedMs);
+      const speaker =
+        byTime.findLast(({ outcome }) => outcome === 'answered') ??
+        byTime.find((one) => one.isRunning) ??
+        byTime[0];
+      return members.filter((one) => one === speaker || isOlder(one));
+    });
+  }
+
+  /** Sends the requests that are due. A new monitor gets one in any case, which shows whether it is older. */
+  tick(nowMs: number): void {
+    const { pauseMs, onFault } = this.#options;
+    const due = this.current.filter((one) => nowMs - one.askedMs >= pauseMs(one));
+    for (const contact of this.#contacts.values())
+      if (!contact.isRunning && (contact.outcome === null || due.includes(contact)))
+        this.#ask(contact, nowMs).catch(onFault);
+  }
+
+  #contactOf(member: Member): Contact {
+    const create = (): Contact => ({ ...member, state: null, outcome: null, askedMs: 0, isRunning: false });
+    return getOrCreate(this.#contacts, member.name, create);
+  }
+
+  #isOlder({ url }: Contact): boolean {
+    return this.#options.links.missing.has(url, SNAPSHOT_STATE_ROUTE);
+  }
+
+  async #ask(contact: Contact, nowMs: number): Promise<void> {
+    const request = this.#options.request(contact);
+    contact.askedMs = nowMs;
+    contact.isRunning = true;
+    // The polls for verdicts meet the same failures, and report them.
+    const result = await this.#fetch(contact, request).catch((error) =>
+      lacksRoute(error) ? 'unknown' : 'failed',
+    );
+    const state = typeof result === 'object' && result.cdn === this.#config.cdn ? result : null;
+    contact.isRunning = false;
+    contact.outcome = state !== null ? 'answered' : result === 'failed' ? result : 'unknown';
+    if (state !== null) contact.state = { ...state, caches: undefined, endpoints: undefined };
+    if (state?.isMoving === false) contact.provenId = state.id;
+    this.#options.onResult(state, request, nowMs);
+  }
+
+  async #fetch({ name, url }: Contact, request: StateRequest): Promise<SnapshotState> {
+    const { client, missing } = this.#options.links;
+    const limits = { timeoutMs: this.#config.timeoutMs, maxBytes: MAX_BYTES, maxTransferMs: MAX_TRANSFER_MS };
+    const get = (route: string): Promise<unknown> => client.json(url + route, limits);
+    if (!missing.isPaused(url, SNAPSHOT_STATE_ROUTE)) {
+      const query = new URLSearchParams(
+        Object.entries(request).filter((one): one is [string, string] => one[1] !== undefined),
+      );
+      try {
+        const state = readSnapshotState(await get(`${SNAPSHOT_STATE_ROUTE}?${query}`));
+        missing.delete(url, SNAPSHOT_STATE_ROUTE);
+        return state;
+      } catch (error) {
+        if (!lacksRoute(error)) throw error;
+        missing.add(url, SNAPSHOT_STATE_ROUTE);
+      }
+    }
+    return fetchOlderState(name, request, get);
+  }
+}
+
+const lacksRoute = (error: unknown): boolean => error instanceof MissingRouteError || isUnknownRoute(error);
