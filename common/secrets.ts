@@ -71,9 +71,3 @@ function unescaped(text: string): string {
   }
   return plain;
 }
-
-/** Strips the user and password from a URL, for use in messages. */
-export function withoutCredentials(url: string): string {
-  // Clients also accept backslashes, and more than two slashes.
-  return url.replace(/^([a-z][a-z0-9+.-]*:[\\/]{2,})[^\\/?#]*@/i, '$1');
-}

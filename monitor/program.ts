@@ -1,8 +1,8 @@
 import { allowFarAddresses } from '../common/http/connections.ts';
 import { parseListenAddress } from '../common/listen-address.ts';
 import { readBuildInfo } from '../common/program-info.ts';
-import { withoutCredentials } from '../common/secrets.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
+import { withoutCredentials } from '../common/url-credentials.ts';
 import { asksForCheck, parseArguments } from './config/arguments.ts';
 import { readCdnFile } from './config/open-cdn-file.ts';
 import { hasSnapshot, readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';

@@ -14,6 +14,7 @@ import {
   THRESHOLD_PREFIX,
 } from '../traffic-ops/parameters.ts';
 import { parseThreshold } from '../traffic-ops/thresholds.ts';
+import { splitUrl } from '../url-credentials.ts';
 
 export type Value = string | number;
 
@@ -101,15 +102,23 @@ const template = (
   },
 });
 
-const url = (meaning: string): Key => ({
-  ...template(
+function url(meaning: string): Key {
+  const plain = template(
     meaning,
     'an http or https URL',
     ['hostname', 'interface_name'],
-    (text) => /^https?:\/\/[^/]/i.test(text) && URL.canParse(text.replace(/\/\/.*@/, '//')),
-  ),
-  isSecret: true,
-});
+    (text) => /^https?:\/\/[^/]/i.test(text) && URL.canParse(text),
+  );
+  const read = (text: string): Value | undefined => {
+    const { scheme, credentials, rest } = splitUrl(text);
+    const value = plain.read(scheme + rest);
+    if (value === undefined || credentials === null) return value;
+    // The author of `${PASSWORD}` expects it to be replaced.
+    if (/\$\{(?!hostname\}|interface_name\})\w+\}/i.test(credentials)) return undefined;
+    return `${scheme}${credentials}@${String(value).slice(scheme.length)}`;
+  };
+  return { ...plain, read, isSecret: true };
+}
 
 const protection = (name: ProtectionParameter, meaning: string): Key =>
   number(meaning, PROTECTION_RANGES[name], name.endsWith('.percent') ? '%' : '');

@@ -21,10 +21,23 @@ export function translateCdnFile(text: string, options: TranslationOptions): Tra
   try {
     return documentsOf(readCdn(parseYaml(text), options.configuredCdn), options);
   } catch (error) {
-    if (error instanceof YamlError) return { problems: [error.message] };
-    if (error instanceof CdnFileError) return { problems: error.problems };
+    if (error instanceof YamlError) return { problems: withoutSplitPasswords([error.message], text) };
+    if (error instanceof CdnFileError) return { problems: withoutSplitPasswords(error.problems, text) };
     throw error;
   }
+}
+
+/** Between braces, YAML ends an unquoted URL at a comma. Messages would quote the rest of its password as a key. */
+function withoutSplitPasswords(problems: readonly string[], text: string): readonly string[] {
+  const lines = text.split(/\r\n?|\n/);
+  const shown = problems.map((problem) => {
+    const line = Number(/^line (\d+)/.exec(problem)?.[1]);
+    const [url = ''] = /url["']?:\s+[^\s"'].*/i.exec(lines[line - 1] ?? '') ?? [];
+    return /^[^,]*,.*@/.test(url)
+      ? `line ${line}: cannot read this line, which may have a password; put its URLs in quotes`
+      : problem;
+  });
+  return [...new Set(shown)];
 }
 
 function documentsOf(

@@ -1,6 +1,7 @@
 /** Reads the mappings of a CDN file, and collects every problem with its line. Keys ignore letter case. */
 import { closestName } from '../spelling.ts';
 import { UNDECODABLE } from '../text-encoding.ts';
+import { withoutCredentialsInText } from '../url-credentials.ts';
 import { CdnFileError } from './cdn-file.ts';
 import { isName, type Key, type Keys, NAME_RULE, type Value } from './keys.ts';
 import type { Entry, YamlNode } from './yaml-tree.ts';
@@ -18,8 +19,11 @@ export interface Fields {
   readonly isClean: boolean;
 }
 
-export const quoted = (text: string): string =>
-  JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
+/** Quotes a text of the file for a message. It may be a URL in the wrong place. */
+export function quoted(text: string): string {
+  const shown = withoutCredentialsInText(text);
+  return JSON.stringify(shown.length > 80 ? `${shown.slice(0, 80)}…` : shown);
+}
 
 export class TreeReader {
   readonly #problems: { readonly line: number; readonly cause: string }[] = [];

@@ -2,11 +2,11 @@ import { isUnplaced, unplacedWarning } from '../assignment/closest.ts';
 import { cachegroupFinder } from '../assignment/listed-cachegroups.ts';
 import { type GroupName, groupName } from '../ids.ts';
 import { getOrCreate } from '../maps.ts';
-import { withoutCredentials } from '../secrets.ts';
 import { byByteOrder } from '../strings.ts';
 import type { Coordinates, MonitoringConfig } from '../traffic-ops/monitoring.ts';
 import { SITE_PREFIX } from '../traffic-ops/parameters.ts';
 import { nameFinder, typedNames } from '../typed-names.ts';
+import { withoutCredentials, withoutCredentialsInText } from '../url-credentials.ts';
 
 /** A site, as Traffic Ops lists it. Other sites treat it as one group of this name. */
 export interface Site {
@@ -65,7 +65,10 @@ function originOf(text: string): string | null {
 }
 
 function badUrls(parameter: string, invalid: readonly string[], hasOthers: boolean): string {
-  const shown = invalid.map((text) => JSON.stringify(withoutCredentials(text))).join(', ');
+  // The list was also split at the commas and spaces in a password.
+  const shown = typedNames(withoutCredentialsInText(invalid.join()))
+    .map((text) => JSON.stringify(withoutCredentials(text)))
+    .join(', ');
   const problem =
     invalid.length > 0 ? `has URLs that are not https://HOST:PORT: ${shown}` : 'lacks a name or a URL';
   const effect = hasOthers

@@ -8,6 +8,7 @@ import {
 } from '../ids.ts';
 import { Fields, wrongType } from '../json/fields.ts';
 import type { StringInterner } from '../strings.ts';
+import { splitUrl, withoutCredentialsInText } from '../url-credentials.ts';
 import type {
   CacheServer,
   DeliveryService,
@@ -143,17 +144,13 @@ export function decodeDeliveryService(service: Fields): DeliveryService {
   };
 }
 
-/** An unescaped `/`, `?` or `#` in a password makes the URL invalid, but the password must not be shown. */
-const CREDENTIALS =
-  /^([a-z][a-z0-9+.-]*:[\\/]{2,})([^\\/?#:]*:(?!\d*[/?#]).*(?=@\$\{hostname\})|[^\\/?#]*)@/is;
-
 /** Moves `user:password@` from the URL, which appears in logs and statuses, to Basic authentication. */
 function splitCredentials(url: string): ServiceUrl {
-  const [whole, scheme = '', credentials = ''] = CREDENTIALS.exec(url) ?? [];
-  if (whole === undefined) return { url };
+  const { scheme, credentials, rest } = splitUrl(url);
+  if (credentials === null) return { url };
   const pair = credentials.includes(':') ? credentials : `${credentials}:`;
   return {
-    url: scheme + url.slice(whole.length),
+    url: scheme + rest,
     authorization: `Basic ${unescapeBuffer(pair).toString('base64')}`,
   };
 }
@@ -181,6 +178,8 @@ export function decodeProfile(profile: Fields): Profile {
     if (typeof value === 'string') return value;
     throw wrongType(placeOf(key), value, 'a string');
   };
+  // These are shown, and may hold a URL that was pasted into the wrong parameter.
+  const word = (key: CacheParameter): string => withoutCredentialsInText(text(key));
   const integerPart = (key: CacheParameter): number => {
     const value = parameters.has(key) ? parameters.get(key) : 0;
     if (typeof value === 'number' && Number.isFinite(value)) return Math.trunc(value);
@@ -193,7 +192,7 @@ export function decodeProfile(profile: Fields): Profile {
   ]);
 
   const polling = splitCredentials(text('health.polling.url'));
-  const host = text('health.service.host').trim();
+  const host = word('health.service.host').trim();
   const service = { ...splitCredentials(text('health.service.url').trim()), ...(host !== '' && { host }) };
 
   return {
@@ -202,8 +201,8 @@ export function decodeProfile(profile: Fields): Profile {
     pollingUrl: polling.url,
     ...(polling.authorization !== undefined && { pollingAuthorization: polling.authorization }),
     ...(service.url !== '' && { service }),
-    pollingFormat: text('health.polling.format'),
-    pollingType: text('health.polling.type'),
+    pollingFormat: word('health.polling.format'),
+    pollingType: word('health.polling.type'),
     connectionTimeoutMs: integerPart('health.connection.timeout'),
     historyCount: integerPart('history.count'),
     thresholds: decodeThresholds(parameters, placeOf),

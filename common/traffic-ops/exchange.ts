@@ -7,12 +7,12 @@ import axios, { type AxiosResponse } from 'axios';
 import { requestProblem } from '../http/connections.ts';
 import { hostNames } from '../http/host-names.ts';
 import { trustContext } from '../http/trust.ts';
-import { withoutCredentials } from '../secrets.ts';
+import { withoutCredentials } from '../url-credentials.ts';
 import { type ClientCertificate, refusalReason } from './client-certificate.ts';
 import { TrafficOpsError } from './errors.ts';
 import { decodeBody, MAX_RESPONSE_BYTES, ResponseTooLarge, receive } from './response-body.ts';
 
-export { withoutCredentials } from '../secrets.ts';
+export { withoutCredentials } from '../url-credentials.ts';
 
 /** An HTTP response with any status. */
 export interface HttpResponse {

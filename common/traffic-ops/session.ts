@@ -1,7 +1,7 @@
 import { CookieJar } from 'tough-cookie';
 import { topLevelValue } from '../json/document.ts';
 import { messageOf } from '../log.ts';
-import { withoutCredentials } from '../secrets.ts';
+import { splitUrl, withoutCredentials, withoutCredentialsInText } from '../url-credentials.ts';
 import { retryAfterMs } from './backoff.ts';
 import { type ClientCertificate, refusalReason } from './client-certificate.ts';
 import { TrafficOpsError } from './errors.ts';
@@ -52,6 +52,9 @@ interface CachedResponse {
 
 const LOGGED_IN = 'Successfully logged in.';
 const LACKS_PERMISSION = 'the user lacks a permission: add it to the role of this user in Traffic Ops';
+const AMBIGUOUS_URL =
+  'the url of Traffic Ops is ambiguous, so no request is sent: in its password, write / ? # \\ as %2F %3F %23 %5C, and in its path @ as %40';
+
 const SESSION_REFUSED =
   'Traffic Ops accepted the login but not its session: the login with a client certificate is broken in all releases, 8.0.0 to 8.0.2; use a password, or build Traffic Ops with the fix apache/trafficcontrol#7984';
 const RETRY_HIGHEST_VERSION_MS = 60_000;
@@ -192,6 +195,8 @@ export class TrafficOpsSession {
     signal: AbortSignal,
   ): Promise<HttpResponse> {
     const base = this.#options.connection.url;
+    // The operator allows URLs as a standard parser reads them, so a login must never go to another host.
+    if (/[\\/?#]/.test(splitUrl(base).credentials ?? '')) throw new TrafficOpsError('config', AMBIGUOUS_URL);
     if (!/^https?:/i.test(base) || !URL.canParse(base)) {
       const shown = JSON.stringify(withoutCredentials(base));
       throw new TrafficOpsError('config', `the url of Traffic Ops is not an http or https URL: ${shown}`);
@@ -255,7 +260,7 @@ export class TrafficOpsSession {
 }
 
 /** Strips the query of a redirect, which may contain the request or the keys of a login page. */
-const withoutQuery = (url: string): string => withoutCredentials(url).replace(/[?#].*$/s, '');
+const withoutQuery = (url: string): string => withoutCredentialsInText(url).replace(/[?#].*$/s, '');
 
 /** The response headers needed to make a conditional request later. */
 
@@ -290,7 +295,11 @@ const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])$/;
  * or send false data. Returns null if the connection is safe; a proxy on the same host counts as safe.
  */
 export function connectionRisk({ url, insecure }: Pick<Connection, 'url' | 'insecure'>): string | null {
-  const { protocol, hostname, host } = URL.parse(url) ?? { protocol: '', hostname: '', host: '' };
+  const { protocol, hostname, host } = URL.parse(withoutCredentials(url)) ?? {
+    protocol: '',
+    hostname: '',
+    host: '',
+  };
   if (LOOPBACK.test(hostname)) return null;
   if (protocol === 'http:')
     return `the connection to Traffic Ops at ${host} is not encrypted: others on the network can read the password and send a false snapshot; use an https URL in "url"`;

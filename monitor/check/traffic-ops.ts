@@ -1,6 +1,5 @@
 import { cdnName } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
-import { withoutCredentials } from '../../common/secrets.ts';
 import { CdnFinder } from '../../common/traffic-ops/cdn-finder.ts';
 import { TrafficOpsClient } from '../../common/traffic-ops/client.ts';
 import { crConfigProblem } from '../../common/traffic-ops/cr-config.ts';
@@ -10,6 +9,7 @@ import { FeedReport } from '../../common/traffic-ops/feed-report.ts';
 import { FeedState } from '../../common/traffic-ops/feed-state.ts';
 import { loadCrConfig, loadMonitoring } from '../../common/traffic-ops/load-documents.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { withoutCredentials } from '../../common/url-credentials.ts';
 import type { Settings } from '../config/settings.ts';
 import { buildFeedOptions } from '../snapshots.ts';
 import type { Failure, Report } from './report.ts';
@@ -79,6 +79,6 @@ function failureOf(error: unknown): Failure {
   if (!(error instanceof TrafficOpsError)) return 'snapshot';
   const { kind, status = 0 } = error;
   if (status === 403 || refusesCredentials(error)) return 'login';
-  if (kind === 'login') return 'unreachable';
+  if (kind === 'login' || kind === 'config') return 'unreachable';
   return kind === 'network' || status === 429 || status >= 500 ? 'unreachable' : 'snapshot';
 }

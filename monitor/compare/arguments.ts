@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import type { Program } from '../../common/program-info.ts';
-import { withoutCredentials } from '../../common/secrets.ts';
+import { standardUrl, withoutCredentials } from '../../common/url-credentials.ts';
 
 export interface CompareOptions {
   readonly ours: string;
@@ -63,7 +63,7 @@ export function parseCompareArguments(args: readonly string[]): CompareOptions {
 
 function urlOf(value: string | undefined, name: string): string {
   if (value === undefined) throw new Error(`the argument ${name} is required: the URL of a Traffic Monitor`);
-  const url = URL.parse(value);
+  const url = URL.parse(standardUrl(value));
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new Error(`${name} is "${withoutCredentials(value)}": must be an http or https URL`);
   if (url.pathname === '/') {

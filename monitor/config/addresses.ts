@@ -1,5 +1,6 @@
 /** Parses the addresses in `traffic_monitor.cfg`. Each rule completes the message "must be …". */
 import { listenAddress } from '../../common/listen-address.ts';
+import { withoutCredentials } from '../../common/url-credentials.ts';
 import type { MonitorAddress, StatsdAddress } from './settings.ts';
 
 export const MONITOR_RULE =
@@ -33,5 +34,7 @@ export function webAddress(text: string): string | null | undefined {
   const url = URL.parse(text.trim().replace(/#\/[a-z]*$/, ''));
   if (url === null || !['http:', 'https:'].includes(url.protocol)) return undefined;
   if (`${url.username}${url.password}${url.search}${url.hash}` !== '') return undefined;
-  return `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
+  // A password that starts with a slash passes as a path.
+  const shown = URL.parse(withoutCredentials(text));
+  return shown && `${shown.origin}${shown.pathname.replace(/\/+$/, '')}`;
 }

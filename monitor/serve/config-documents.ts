@@ -1,6 +1,6 @@
-import { withoutCredentials } from '../../common/secrets.ts';
 import { encodeCache } from '../../common/traffic-ops/decode-servers.ts';
 import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
+import { withoutCredentials, withoutCredentialsInText } from '../../common/url-credentials.ts';
 import type { OpsSettings } from '../config/settings.ts';
 import { int64 } from '../health/go-numbers.ts';
 import { objectParts } from './http/pieces.ts';
@@ -23,13 +23,16 @@ export function configDoc(ops: OpsSettings, cdn: string, usingDummyTO: boolean):
 
 const masked = (text: string): string => (text === '' ? '' : '*****');
 
+const hideCredentials = (_: string, value: unknown): unknown =>
+  typeof value === 'string' ? withoutCredentialsInText(value) : value;
+
 /** Writes `/api/monitor-config`: the current monitoring config in the Go monitor's format. */
 export function* monitorConfigParts(config: MonitoringConfig): Generator<string> {
   yield '{"TrafficServer":';
   yield* mapParts(config.caches, encodeCache);
   yield ',"CacheGroup":';
   yield* mapParts(config.cachegroups, (coordinates, name) => ({ name, coordinates }));
-  yield `,"Config":${JSON.stringify(Object.fromEntries(config.parameters))},"TrafficMonitor":`;
+  yield `,"Config":${JSON.stringify(Object.fromEntries(config.parameters), hideCredentials)},"TrafficMonitor":`;
   yield* mapParts(config.monitors, ({ name, port, ip6, ip, fqdn, profile, cachegroup, status }) => ({
     port,
     ip6,

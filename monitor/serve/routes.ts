@@ -1,7 +1,7 @@
 import os from 'node:os';
 import { type CacheName, cdnName, monitorName } from '../../common/ids.ts';
-import { withoutCredentials } from '../../common/secrets.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { withoutCredentials } from '../../common/url-credentials.ts';
 import { SECOND_OPINION_ROUTE } from '../compat/opinion-format.ts';
 import { queueReport } from '../distributed/report-queue.ts';
 import { OBSERVATIONS_ROUTE } from '../distributed/verdicts/report-format.ts';

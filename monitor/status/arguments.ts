@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../common/log.ts';
 import type { Program } from '../../common/program-info.ts';
-import { withoutCredentials } from '../../common/secrets.ts';
+import { standardUrl, withoutCredentials } from '../../common/url-credentials.ts';
 import { FLAGS, STATES } from './cache-rows.ts';
 import { EXIT, StatusError } from './exit-codes.ts';
 
@@ -116,7 +116,7 @@ const listOf = (lists: readonly string[] = []): readonly string[] =>
 /** `HOST:PORT` means HTTP. A path is the prefix of the routes, as behind an Ingress. */
 function urlOf(value: string): URL {
   const whole = value.includes('://') ? value : `http://${value}`;
-  const url = URL.parse(whole);
+  const url = URL.parse(standardUrl(whole));
   if (url === null || !/^https?:$/.test(url.protocol))
     throw usageError(`--url is "${withoutCredentials(whole)}": must be an http or https URL`);
   if (!url.pathname.endsWith('/')) url.pathname += '/';

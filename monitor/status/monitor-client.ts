@@ -3,7 +3,7 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { requestProblem } from '../../common/http/connections.ts';
 import { trustContext } from '../../common/http/trust.ts';
-import { withoutCredentials } from '../../common/secrets.ts';
+import { withoutCredentials } from '../../common/url-credentials.ts';
 import { EXIT, StatusError } from './exit-codes.ts';
 import type { MonitorAddress } from './monitor-address.ts';
 

@@ -1,7 +1,7 @@
-import { withoutCredentials } from '../../../common/secrets.ts';
 import { dateMsOf } from '../../../common/traffic-ops/cr-config.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import { withoutCredentials } from '../../../common/url-credentials.ts';
 import { cdnFileName, type Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Routers } from '../../history/router-activity.ts';
