@@ -13,8 +13,11 @@ import {
 } from './distributed/group-plan.ts';
 import { planVerdicts, type VerdictsPlan } from './distributed/verdicts-plan.ts';
 import { type CachePlan, missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
+import { parameterWarnings } from './pipeline/parameter-warnings.ts';
 import type { PeeringConfig } from './pipeline/peering.ts';
+import { sharedUrlWarnings } from './pipeline/shared-url-warnings.ts';
 import { slipWarnings } from './pipeline/slip-warnings.ts';
+import { unusableLimitWarnings } from './pipeline/unusable-limits.ts';
 import { planPeers } from './poll/peer-targets.ts';
 import type { PollTarget } from './poll/poll-targets.ts';
 import { pollingParameters } from './poll/polling-parameters.ts';
@@ -82,7 +85,10 @@ export function planMonitoring(input: PlanInput): Plan {
     warnings: [
       ...warnings,
       ...parameters.warnings,
+      ...parameterWarnings(monitoring),
       ...slipWarnings(monitoring),
+      ...sharedUrlWarnings(monitoring, targets),
+      ...unusableLimitWarnings(monitoring, health.monitoredCaches),
       ...missingFamilyWarnings(health.monitoredCaches, settings.cachePollingProtocol, hostFamilies),
       ...peerWarnings,
     ],

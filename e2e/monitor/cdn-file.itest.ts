@@ -232,7 +232,7 @@ describe('a monitor with a CDN file', () => {
   it('checks the file with --check, and does not start with a bad one', async (t) => {
     const [write, cdn] = [folderFor(t), await cdnFor(t)];
     const [good, bad] = [
-      write('good.yaml', cdn),
+      write('good.yaml', cdn.replace('edge-2: {', 'edge-2: { fqdn: second,')),
       write('bad.yaml', cdn.replace('fqdn', 'fdqn').replace('48.9', 'north')),
     ];
     const [code, output] = await run(t, '--cdn', good, '--check');

@@ -12,6 +12,7 @@ import { cdnFileName, type Settings, shortHostname } from '../config/settings.ts
 import { type AssignmentState, MissingAssignmentError } from '../distributed/group-plan.ts';
 import { plural } from '../pipeline/cache-plan.ts';
 import { familiesOfHost } from '../pipeline/host-families.ts';
+import { parameterWarnings } from '../pipeline/parameter-warnings.ts';
 import { type Plan, planMonitoring } from '../plan.ts';
 import { DeliveryServiceLookup, deliveryServiceHosts } from '../stats/delivery-service-lookup.ts';
 import { checkAssignment } from './assignment.ts';
@@ -19,7 +20,6 @@ import { checkCaches } from './caches.ts';
 import { checkMonitorCertificates, checkOpsCertificates, checkSiteHosts } from './certificates.ts';
 import { checkListeners } from './listeners.ts';
 import { checkCredentialsDir, checkMonitorLocations } from './locations.ts';
-import { parameterWarnings } from './parameters.ts';
 import { protectionLines } from './protections.ts';
 import { Report } from './report.ts';
 import { type CheckedSettings, checkSettingsFiles, reportRefusal } from './settings-files.ts';
@@ -139,6 +139,7 @@ async function checkPlan(
   const taken = new Date((crConfig.stats.date ?? 0) * 1000).toJSON();
   const counts = `${plural(monitoring.caches.size, 'cache')}, ${plural(monitoring.monitors.size, 'monitor')}`;
   report.ok(`snapshot of CDN ${cdn}, taken at ${taken}: ${counts}`);
+  // The plan has these too, but there may be no plan.
   report.warnByProfile(parameterWarnings(monitoring));
   // `checkAssignment` has reported the reason.
   if (assignment?.isConfigured === true && assignment.current === null) return null;

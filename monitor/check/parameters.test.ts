@@ -3,6 +3,7 @@ import { describe, test } from 'node:test';
 import { CACHE_PARAMETERS, MONITOR_PARAMETERS } from '../../common/traffic-ops/parameters.ts';
 import { parseThreshold } from '../../common/traffic-ops/thresholds.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
+import { parameterWarnings } from '../pipeline/parameter-warnings.ts';
 import {
   type ConfigParts,
   cacheServer,
@@ -11,7 +12,6 @@ import {
   profile,
   snapshotOf,
 } from '../testing/configs.ts';
-import { parameterWarnings } from './parameters.ts';
 import { Report } from './report.ts';
 import { check, smallCdn } from './testing/checking.ts';
 

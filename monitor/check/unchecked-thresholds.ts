@@ -7,7 +7,7 @@ import { checkedStat, rawStat, whyUnchecked } from '../health/thresholds.ts';
 import type { Vitals } from '../health/vitals.ts';
 import type { PayloadStats } from '../parse/sample.ts';
 import { counted } from '../pipeline/cache-plan.ts';
-import { meantStatistic } from './parameters.ts';
+import { meantStatistic } from '../pipeline/parameter-warnings.ts';
 
 /** One threshold of one profile. */
 interface Usage {

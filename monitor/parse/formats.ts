@@ -27,6 +27,9 @@ const EMPTY_SAMPLE: Sample = Object.freeze({
 /** Reports no load and no capacity, for caches that are only checked for life. */
 const none = payloadFormat('none', () => EMPTY_SAMPLE);
 
+/** Returns true if a format reports the same values whatever the cache does. */
+export const hasFixedValues = (format: string): boolean => format === noop.name || format === none.name;
+
 /** All formats. README.md in this folder explains how to add one. */
 export const FORMATS: readonly PayloadFormat[] = [
   astats,

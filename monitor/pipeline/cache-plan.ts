@@ -14,6 +14,7 @@ import { whyErrorsAreUncounted } from '../health/error-window.ts';
 import { type MonitoredCache, planMonitoredCache } from '../health/monitored-cache.ts';
 import { protectionWarnings } from '../health/protection.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat, violation } from '../health/thresholds.ts';
+import { hasFixedValues } from '../parse/formats.ts';
 import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 
@@ -151,6 +152,7 @@ function unmeasuredCaches(
 ): readonly CacheName[] {
   const limited = new Set(
     [...profiles.values()]
+      .filter(({ pollingFormat }) => !hasFixedValues(pollingFormat))
       .filter(({ thresholds }) => thresholds.some(({ stat }) => isBandwidthStat(stat)))
       .map(({ name }) => name),
   );

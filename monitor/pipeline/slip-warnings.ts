@@ -23,6 +23,7 @@ export function slipWarnings(config: MonitoringConfig): readonly string[] {
   ];
 }
 
+/** `tm.polling.interval` has a minimum instead: a CDN file is refused, and `FeedReport` warns. */
 const INTERVALS: readonly MonitorParameter[] = [
   'heartbeat.polling.interval',
   'health.polling.interval',
@@ -30,7 +31,9 @@ const INTERVALS: readonly MonitorParameter[] = [
 ];
 
 /** An interval or a timeout of up to this many ms is more likely a number of seconds. */
-const MAX_SECONDS = 15;
+const MAX_SECONDS = 120;
+/** The same for `queryTime`, where 20 ms can be meant for a nearby cache. */
+const MAX_QUERY_SECONDS = 15;
 /** The same for a hold, which may be meant to last an hour. */
 const MAX_HOLD_SECONDS = 3600;
 
@@ -64,7 +67,7 @@ function unitSlips(profile: Profile, config: MonitoringConfig): (string | null)[
 
 function thresholdSlip(stat: string, value: number): string | null {
   const name = `health.threshold.${stat}`;
-  if (stat === 'queryTime') return inSeconds(name, value, MAX_SECONDS);
+  if (stat === 'queryTime') return inSeconds(name, value, MAX_QUERY_SECONDS);
   const unit = BANDWIDTH_UNITS.get(stat);
   if (unit === undefined || !Number.isFinite(value) || !isOddBandwidth(value * unit.kbps)) return null;
   return `${name} means ${bandwidthText(value * unit.kbps)}, because its unit is ${unit.name}; check the unit`;

@@ -104,7 +104,7 @@ const targetOf = (server: CacheServer, profile: Profile, probes: readonly Probe[
 });
 
 /** A negative or huge timeout would fail every poll immediately, so the default or the maximum is used. */
-function timeoutOf({ connectionTimeoutMs }: Profile): number {
+export function timeoutOf({ connectionTimeoutMs }: Profile): number {
   const whole = Math.trunc(connectionTimeoutMs);
   return whole > 0 ? Math.min(whole, MAX_TIMEOUT_MS) : DEFAULT_TIMEOUT_MS;
 }

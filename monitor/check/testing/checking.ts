@@ -40,7 +40,8 @@ export function assertFindings(
 /** Starts a small CDN with short intervals, whose profile has no limit that a slow machine could exceed. */
 export async function smallCdn(t: TestContext, { world = {}, ...rest }: SimulatedCdnOptions = {}) {
   const profile = { connectionTimeoutMs: 60_000, thresholds: { loadavg: 25 }, ...world.profile };
-  const intervals = { health: 20, stat: 20 };
+  // Shorter ones get a warning, because they look like seconds.
+  const intervals = { health: 125, stat: 125 };
   const cdn = await SimulatedCdn.start({
     ...rest,
     world: { edges: 3, cachegroups: 3, intervals, ...world, profile },

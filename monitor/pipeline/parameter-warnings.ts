@@ -9,6 +9,7 @@ import {
   SITE_PREFIX,
   THRESHOLD_PREFIX,
 } from '../../common/traffic-ops/parameters.ts';
+import { withoutCredentialsInText } from '../../common/url-credentials.ts';
 import { COMPUTED_STATS, isComputedStat, isTextualStat } from '../health/thresholds.ts';
 
 interface ProfileKind {
@@ -57,10 +58,11 @@ export function parameterWarnings(monitoring: MonitoringConfig): readonly string
       .filter((problem) => problem !== null)
       .map((problem) => `profile "${name}": ${problem}`),
   );
+  // A name may have been pasted together with its value.
   return [
     ...ofMonitors.filter((problem) => problem !== null).map((problem) => `the monitors' profile: ${problem}`),
     ...ofCaches,
-  ];
+  ].map(withoutCredentialsInText);
 }
 
 /** Only the parameters of distributed mode are case-insensitive. */

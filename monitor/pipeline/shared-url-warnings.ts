@@ -1,0 +1,63 @@
+/** Finds caches whose polls are answered by one server, so that a dead one stays available. */
+import type { CacheName } from '../../common/ids.ts';
+import { getOrCreate } from '../../common/maps.ts';
+import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
+import type { PollTarget, Probe } from '../poll/poll-targets.ts';
+import { counted } from './cache-plan.ts';
+
+interface Request {
+  readonly parameter: 'health.polling.url' | 'health.service.url';
+  /** Equal for requests that reach the same server. */
+  readonly destination: string;
+  readonly hasPlaceholder: boolean;
+}
+
+/** Returns one warning for each parameter and cause, however many caches it affects. */
+export function sharedUrlWarnings(
+  { caches, profiles }: MonitoringConfig,
+  targets: readonly PollTarget[],
+): readonly string[] {
+  const firstCaches = new Map<string, CacheName>();
+  const findings = new Map<string, Set<CacheName>>();
+  for (const { cache, fqdn, probes } of targets) {
+    const server = caches.get(cache);
+    const profile = server && profiles.get(server.profile);
+    if (profile === undefined) continue;
+    for (const request of probes.flatMap((probe) => requestsOf(probe, profile, fqdn))) {
+      const first = getOrCreate(firstCaches, `${request.parameter} ${request.destination}`, () => cache);
+      if (first !== cache)
+        getOrCreate(findings, findingOf(request, profile), () => new Set<CacheName>())
+          .add(first)
+          .add(cache);
+    }
+  }
+  return Array.from(
+    findings,
+    ([finding, names]) => `${finding}; this applies to ${counted([...names].sort())}`,
+  );
+}
+
+function requestsOf(probe: Probe, profile: Profile, fqdn: string): readonly Request[] {
+  const payload =
+    probe.kind === 'http' ? [requestOf('health.polling.url', profile.pollingUrl, probe.url, fqdn)] : [];
+  if (probe.service === undefined || profile.service === undefined) return payload;
+  const { url, host = fqdn } = probe.service;
+  // Caches on one machine may share its exporter, because the service URL tells them apart.
+  return [
+    ...payload.filter(({ hasPlaceholder }) => !hasPlaceholder),
+    requestOf('health.service.url', profile.service.url, url, host),
+  ];
+}
+
+/** Caches that have the same address may be virtual hosts, so the `Host` header counts for them. */
+function requestOf(parameter: Request['parameter'], template: string, url: string, host: string): Request {
+  const hasPlaceholder = template.includes('${hostname}');
+  return { parameter, hasPlaceholder, destination: hasPlaceholder ? `${url} ${host}` : url };
+}
+
+function findingOf({ parameter, hasPlaceholder }: Request, { name }: Profile): string {
+  const effect = 'one server answers for all, and a dead or overloaded one stays available';
+  return hasPlaceholder
+    ? `\${hostname} in ${parameter} gives several caches the same address and port: ${effect}; correct their addresses or ports`
+    : `profile "${name}": ${parameter} is the same for several caches: ${effect}; write \${hostname} as its host`;
+}
