@@ -20,7 +20,7 @@ describe('the credentials of a URL', () => {
   for (const password of passwords)
     it(`may have the password ${password}`, () => {
       const credentials = `mon:${password}`;
-      for (const rest of ['${hostname}', '${HOSTNAME}:81/a@b', 'to.test/?a=b@c', '[::1]:81/', 'to'])
+      for (const rest of ['${hostname}', '${HOSTNAME}:81/a@b', 'to.test/?a=b@c', '[::1]:81/', 'to:443'])
         for (const scheme of ['http://', 'HTTPS://', ' http:/'])
           assert.deepEqual(splitUrl(`${scheme}${credentials}@${rest}`), { scheme, credentials, rest });
       const url = new URL(standardUrl(`https://${credentials}@to.test`));
@@ -49,6 +49,11 @@ describe('the credentials of a URL', () => {
       assert.equal(splitUrl(`http://${rest}`).rest, rest);
       assert.equal(splitUrl(`http://token@${rest}`).rest, rest);
     });
+
+  it('are no part of a path that has no host after its @', () => {
+    assert.equal(splitUrl('http://proxy:81/a@b').credentials, null);
+    assert.equal(splitUrl('http://mon:/a@to').credentials, 'mon:/a');
+  });
 
   it('are stripped from each URL of a list, and from no other text', () => {
     assert.equal(

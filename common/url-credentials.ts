@@ -28,6 +28,9 @@ const HOST_SIGNS: readonly RegExp[] = [
   /^[\w.-]+(?::\d{1,5})?\/(?!.*@\$\{hostname\}).*\$\{hostname\}/is,
 ];
 
+/** A name, a port and a path, in which no name with a dot or a port follows the last `@`. */
+const PATH_WITH_AT = /^[\w-]+:\d{1,5}\/.*@[\w-]*(?:[/?#][^@]*)?$/s;
+
 const startsWithHost = (text: string): boolean => HOST_SIGNS.some((sign) => sign.test(text));
 
 /** Returns the index of the host in the text after `http://`. */
@@ -41,7 +44,7 @@ function hostIndex(text: string): number {
   return (
     indexes.findLast((index) => /^\$\{hostname\}[^/?#@]*(?:[/?#]|$)/i.test(text.slice(index))) ??
     indexes.find((index) => index > colon && startsWithHost(text.slice(index))) ??
-    text.lastIndexOf('@') + 1
+    (PATH_WITH_AT.test(text) ? standard : text.lastIndexOf('@') + 1)
   );
 }
 

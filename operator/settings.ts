@@ -2,6 +2,7 @@ import Type from 'typebox';
 import { Check, Decode } from 'typebox/value';
 import { LISTEN_RULE, listenAddress, parseListenAddress } from '../common/listen-address.ts';
 import { MAX_RESPONSE_BYTES } from '../common/traffic-ops/response-body.ts';
+import { splitUrl } from '../common/url-credentials.ts';
 import type { GroupPlan, ServiceParameters, TrafficOpsAccess } from './resources/group-plan.ts';
 import { dnsLabel } from './resources/names.ts';
 
@@ -179,8 +180,7 @@ function readSite(environment: Environment) {
 
 /** Anyone who may read ConfigMaps or pods sees the URL, so it must not contain a password. */
 function parseUrl(value: string): string {
-  const url = URL.parse(value);
-  if (url !== null && (url.username !== '' || url.password !== ''))
+  if (splitUrl(value).credentials)
     throw new Error('TRAFFIC_OPS_URL contains a user or password: put them into the Secret');
   return value.replace(/\/$/, '');
 }

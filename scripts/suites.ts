@@ -11,6 +11,7 @@ const longSimulations = {
     'monitor/distributed/verdicts/{blindness,silence,slow-paths}.test.ts',
   'simulated groups and sites':
     'monitor/distributed/{ownership/cut-off,ownership/make-before-break,sites/scenarios,testing/simulation}.test.ts',
+  'simulated snapshots': 'monitor/snapshot-sync/scenarios.test.ts',
   'random CDNs': 'monitor/distributed/verdicts/random-faults.test.ts',
   'seeds that found faults': 'monitor/distributed/verdicts/found-faults.test.ts',
 };

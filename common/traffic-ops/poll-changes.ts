@@ -69,7 +69,9 @@ export function changedSettings(
   formerName = cache,
 ): string[] {
   const [before, after] = [settingsOf(formerName, inForce), settingsOf(cache, fresh)];
-  return SETTING_NAMES.filter((_, index) => before[index] !== after[index]);
+  const changed = SETTING_NAMES.filter((_, index) => before[index] !== after[index]);
+  // The name may be a part of `health.service.host`.
+  return formerName === cache ? changed : [...changed, 'the name'];
 }
 
 /**

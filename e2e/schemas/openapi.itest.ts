@@ -35,7 +35,9 @@ const NOT_PROVOKED: readonly RegExp[] = [
   // IPv6, several interfaces, and other caches than Traffic Server.
   /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.(url|host))$|\.interfaceLimitKbps/,
   // These monitors use Traffic Ops.
-  /^Overview.cdnFile$/,
+  /^Overview.(cdnFile$|differingFiles\[)|^SnapshotState.(files|endpoints)/,
+  // No snapshot changes the polls.
+  /^SnapshotState.trial/,
   // Traffic Ops 8 does not send it.
   /^SnapshotFetch.stats.tm_path$/,
   // Holds, relapses of a minimum, and outliers.

@@ -95,6 +95,10 @@ export function urlsOf({ paths }: OpenApiDocument, { caches, service, site }: Na
     ...['/api/trends?range=7d', '/api/trends?range=wrong', '/api/events?after=0'],
     reportPath({ group: 'other', monitor: 'other', cursor: 0, snapshotDate: 0, heldBackDate: 0 }),
     '/api/observations?request=wrong',
+    ...[
+      '/api/snapshot-state?id=0&trial=0&news=0&since=0&copy=0',
+      `/api/snapshot-state?id=${'0'.repeat(101)}`,
+    ],
     ...[`/api/second-opinion?cache=${cache}&family=ipv4&timeoutMs=5000`, '/api/second-opinion?cache=none'],
     ...[`/api/cache-values?site=${site}&known=0`, '/api/cache-values?group=main', '/api/cache-values?own'],
     ...['/api/group-statistics?local&sums&relay=london', '/api/group-statistics/wrong'],

@@ -8,7 +8,7 @@ import type { FileInUse, SnapshotState } from './state-format.ts';
 export const COPY_EXPIRY_MS = 12_000;
 
 /** An edit gets this long to reach all monitors, before differing copies are a problem. */
-export const ROLLOUT_MS = 30_000;
+export const ROLLOUT_MS = 20_000;
 
 type Endpoints = NonNullable<SnapshotState['endpoints']>;
 
@@ -22,6 +22,9 @@ export class FileCopies {
   /** Both are keyed by ID. */
   readonly #endpoints = new Map<string, Endpoints>();
   readonly #moved = new Map<string, ReadonlySet<CacheName>>();
+  /** The own file's versions before its latest edits, which others may still have. Their drains have ended here. */
+  readonly #formerIds = new Set<string>();
+  #editedMs = 0;
   #differSinceMs: number | null = null;
 
   constructor(self: string) {
@@ -29,9 +32,11 @@ export class FileCopies {
   }
 
   /** Takes the own file. The drains that it has at the start may be long over, so they are not passed on. */
-  apply(id: string, servers: Servers): void {
+  apply(id: string, servers: Servers, nowMs: number): void {
     const before = this.#own;
     if (before?.id === id) return;
+    if (before !== null) this.#formerIds.add(before.id);
+    this.#editedMs = nowMs;
     const kept = new Set(before?.drains);
     const isNew = (name: CacheName): boolean => before !== null && !isDrained(before.servers, name);
     const drains = [...servers.keys()].filter(
@@ -46,7 +51,11 @@ export class FileCopies {
   get drains(): readonly CacheName[] {
     const isInService = (name: CacheName): boolean =>
       ['REPORTED', 'ONLINE'].includes(parseServerStatus(this.#own?.servers.get(name)?.status ?? ''));
-    return [...new Set([...this.#others.values()].flatMap(({ drains }) => drains))]
+    return [
+      ...new Set(
+        [...this.#others.values()].flatMap(({ id, drains }) => (this.#formerIds.has(id) ? [] : drains)),
+      ),
+    ]
       .filter(isInService)
       .sort();
   }
@@ -119,6 +128,8 @@ export class FileCopies {
     const ids = new Set([...this.#others.values()].map(({ id }) => id));
     keepOnly(this.#endpoints, ids);
     keepOnly(this.#moved, ids);
+    for (const id of this.#formerIds)
+      if (!ids.has(id) && nowMs - this.#editedMs > ROLLOUT_MS) this.#formerIds.delete(id);
     this.#differSinceMs = this.hasOthers ? (this.#differSinceMs ?? nowMs) : null;
   }
 }

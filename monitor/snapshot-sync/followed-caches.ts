@@ -78,7 +78,7 @@ export class FollowedCaches {
       [this.#firstDate, this.#namedDates.get(name), this.#movedDates.get(name)].some((one = 0) => one > date);
     return {
       names: [...caches.keys()],
-      servers: [...caches.values()].filter(isNewer).map(encodeCache),
+      servers: encoded([...caches.values()].filter(isNewer)),
       cachegroups: [...cachegroups].map(([name, { latitude, longitude }]) => [name, latitude, longitude]),
     };
   }
@@ -90,7 +90,7 @@ export class FollowedCaches {
    */
   receive(date: number, { names, servers, cachegroups }: ChangedCaches): void {
     const changed = new Map(
-      new Fields({ servers }, '')
+      new Fields({ servers: [...servers] }, '')
         .objects('servers')
         .map(decodeCache)
         .map((one) => [one.name, one]),
@@ -119,6 +119,10 @@ export class FollowedCaches {
     keepOnly(this.#movedDates, now);
     return changes;
   }
+}
+
+function* encoded(servers: readonly CacheServer[]): Generator<unknown> {
+  for (const server of servers) yield encodeCache(server);
 }
 
 const dateOf = ({ crConfig }: Snapshot): number => crConfig.stats.date ?? 0;

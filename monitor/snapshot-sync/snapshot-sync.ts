@@ -24,7 +24,7 @@ const TICK_MS = 250;
 const NEWS_MS = 3000;
 
 /** Traffic Ops gets this long to send a snapshot that another monitor serves. Then that monitor sends its caches. */
-const FETCH_MS = 2000;
+const fetchMs = (caches: number): number => Math.min(2000 + caches, 15_000);
 
 /** Other monitors get this long to apply a snapshot with moved or renamed caches, before routers get it from this one. */
 const FOLLOW_MS = 5000;
@@ -66,6 +66,7 @@ export class SnapshotSync implements OtherSnapshots {
   #files: FileCopies | null = null;
   #drains: readonly CacheName[] = [];
   #cdn = '';
+  #fetchMs = 0;
   #ownNews = '';
   #hurriesUntilMs = 0;
   /** The time since which another monitor serves newer caches, and whether a request for them is running. */
@@ -105,7 +106,7 @@ export class SnapshotSync implements OtherSnapshots {
   follow(snapshot: Snapshot): Snapshot {
     const { isFromFile, caches } = snapshot.monitoring;
     this.#files = isFromFile ? (this.#files ?? new FileCopies(this.#options.self)) : null;
-    this.#files?.apply(snapshotId(snapshot), caches);
+    this.#files?.apply(snapshotId(snapshot), caches, clock.now());
     this.#drains = this.#wantedDrains;
     const statuses = new Map(this.#drains.map((name) => [name, 'ADMIN_DOWN']));
     return withOtherStatuses(this.#caches.follow(snapshot), statuses);
@@ -118,6 +119,7 @@ export class SnapshotSync implements OtherSnapshots {
     targets,
   }: Plan): ReadonlyMap<CacheName, CacheName> {
     const changes = this.#caches.apply(snapshot, monitoring);
+    this.#fetchMs = fetchMs(monitoring.caches.size);
     this.#cdn = snapshot.crConfig.stats.CDN_name ?? '';
     this.id = this.#files === null ? String(this.#caches.date) : snapshotId(snapshot);
     // Each of two IP families needs a turn and a timeout, and the news may pass through a third group.
@@ -153,7 +155,8 @@ export class SnapshotSync implements OtherSnapshots {
 
   /** Returns what the readiness gate waits for, or null. */
   waitingReason(): string | null {
-    const isFetching = clock.now() < (this.#behindSinceMs ?? Number.NEGATIVE_INFINITY) + FOLLOW_MS;
+    const isFetching =
+      clock.now() < (this.#behindSinceMs ?? Number.NEGATIVE_INFINITY) + this.#fetchMs + NEWS_MS;
     return isFetching || this.moves.hasUnproven ? 'its verdicts do not fit the newest snapshot yet' : null;
   }
 
@@ -196,7 +199,7 @@ export class SnapshotSync implements OtherSnapshots {
 
   #tick(nowMs: number): void {
     const { trial, moves } = this;
-    const version = this.#files === null ? this.#caches.changedDate : this.id;
+    const version = this.#files === null ? this.#caches.changedDate : `${this.id} ${this.#caches.date}`;
     const news = trial.id === undefined ? `${version}` : `${version} ${trial.id} ${trial.failure === null}`;
     if ((news !== this.#ownNews && this.#ownNews !== '') || moves.isRunning) this.#hurry();
     this.#ownNews = news;
@@ -218,7 +221,7 @@ export class SnapshotSync implements OtherSnapshots {
   }
 
   #request({ state, outcome }: Contact): StateRequest {
-    const isOverdue = clock.now() >= (this.#behindSinceMs ?? Number.POSITIVE_INFINITY) + FETCH_MS;
+    const isOverdue = clock.now() >= (this.#behindSinceMs ?? Number.POSITIVE_INFINITY) + this.#fetchMs;
     const wantsCaches =
       isOverdue && !this.#isFetchingCaches && outcome === 'answered' && this.#isAhead(state);
     this.#isFetchingCaches ||= wantsCaches;

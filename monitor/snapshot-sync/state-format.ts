@@ -64,7 +64,7 @@ export interface ChangedCaches {
   /** All caches. */
   readonly names: readonly CacheName[];
   /** The new and the moved ones, as in `/api/monitor-config`. */
-  readonly servers: readonly unknown[];
+  readonly servers: Iterable<unknown>;
   readonly cachegroups: readonly (readonly [name: CachegroupName, latitude: number, longitude: number])[];
 }
 

@@ -83,6 +83,7 @@ export interface Overview {
   trafficOps: string;
   /** Absent in earlier releases. */
   cdnFile?: string | null;
+  differingFiles?: string[];
   isTrafficOpsReachable: boolean;
   trafficOpsError: string | null;
   usingDummyTO: boolean;

@@ -16,6 +16,7 @@ import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import { pieceNames, SEED_FILES } from '../../common/traffic-ops/snapshot-seed.ts';
+import { withoutCredentials } from '../../common/url-credentials.ts';
 import type { TrafficOpsFacts } from './group-conditions.ts';
 
 const gzipAsync = promisify(gzip);
@@ -135,7 +136,12 @@ export class SnapshotKeeper {
     const snapshotDate = date === undefined ? 'unknown date' : new Date(date * 1000).toISOString();
     const acceptedAt = this.#snapshot === null ? null : snapshotDate;
     const lastingProblem = this.status?.lastingProblem ?? this.#renewalProblem.text;
-    const common = { url, acceptedAt, lastingProblem, ...(cdnFile && { isFile: true }) };
+    const common = {
+      url: withoutCredentials(url),
+      acceptedAt,
+      lastingProblem,
+      ...(cdnFile && { isFile: true }),
+    };
     if (this.#connectProblem !== null)
       return { ...common, reachable: false, problem: this.#connectProblem, isHeldBack: false };
     const { trafficOpsReachable = false, lastError = null, heldBackCaches = 0 } = this.status ?? {};

@@ -12,6 +12,7 @@ import {
   parseClientCertificate,
 } from '../../common/traffic-ops/client-certificate.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
+import { withoutCredentials } from '../../common/url-credentials.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
@@ -51,7 +52,7 @@ export async function checkSecretAllows(
   const allowed = (secret('url') ?? '').split(/\s+/);
   if (allowed.some((one) => isSameUrl(url, one))) return;
   throw new Error(
-    `the credentials in Secret ${secretName} may not be sent to ${url}: the owner of the Secret can allow it by adding this URL to its key "url"`,
+    `the credentials in Secret ${secretName} may not be sent to ${withoutCredentials(url)}: the owner of the Secret can allow it by adding this URL to its key "url"`,
   );
 }
 

@@ -327,6 +327,24 @@ tests:
               web_ui: "#events?only=causes"
       - { eval_time: 12m, alertname: TrafficMonitorSnapshotHeldBack, exp_alerts: [] }
 
+  - name: an edit of the CDN file reaches all monitors, and a later one does not
+    interval: 1m
+    input_series:
+      - { series: 'tm_snapshot_differing_files{cdn="cdn1", instance="tm-1"}', values: "1x2 0x1 1x7 0x3" }
+    alert_rule_test:
+      - { eval_time: 6m, alertname: TrafficMonitorCdnFilesDiffer, exp_alerts: [] }
+      - eval_time: 11m
+        alertname: TrafficMonitorCdnFilesDiffer
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1 }
+            exp_annotations:
+              summary: The monitors of CDN cdn1 have different CDN files.
+              description: >-
+                Each monitor uses its own copy, so their verdicts may differ. The logs and the web UI name the monitors.
+              runbook: docs/runbooks/TrafficMonitorCdnFilesDiffer.md
+              web_ui: "#events?only=causes"
+      - { eval_time: 15m, alertname: TrafficMonitorCdnFilesDiffer, exp_alerts: [] }
+
   - name: Traffic Ops is unreachable for all monitors, then recovers
     interval: 1m
     input_series:

@@ -140,6 +140,18 @@ groups:
           runbook: docs/runbooks/TrafficMonitorSnapshotHeldBack.md
           web_ui: "#events?only=causes"
 
+      - alert: TrafficMonitorCdnFilesDiffer
+        expr: max by (namespace, cdn) (tm_snapshot_differing_files) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The monitors of CDN {{ $labels.cdn }} have different CDN files.
+          description: >-
+            Each monitor uses its own copy, so their verdicts may differ. The logs and the web UI name the monitors.
+          runbook: docs/runbooks/TrafficMonitorCdnFilesDiffer.md
+          web_ui: "#events?only=causes"
+
       - alert: TrafficMonitorTrafficOpsUnreachable
         expr: max by (namespace, cdn) (tm_traffic_ops_reachable) == 0
         for: 5m

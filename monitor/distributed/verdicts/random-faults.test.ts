@@ -6,6 +6,7 @@ import { SAMPLE, seedsFrom, testSeeds } from '../testing/seed-tests.ts';
 
 const PROMISES = ['healthy', 'kept', 'down', 'status'];
 const SCORES = ['changes of mind, groups', 'changes of mind, legacy mode'];
+const CLOSED_PORTS = ['reads in which a closed port is avoided'];
 const COMPARISONS = ['cache up', 'cache down', 'service up'];
 
 /**
@@ -17,6 +18,7 @@ const KINDS = [
   { kind: 'sites', checks: PROMISES, inCi: 4, chosen: [5, 9, 14], fixed: 40, drawn: 300 },
   { kind: 'mixed', checks: COMPARISONS, inCi: 20, chosen: [], fixed: 20, drawn: 700 },
   { kind: 'outages', checks: SCORES, inCi: 20, chosen: [], fixed: 20, drawn: 500 },
+  { kind: 'snapshots', checks: CLOSED_PORTS, inCi: 15, chosen: [], fixed: 20, drawn: 500 },
 ] as const;
 
 /** With `SHARE=2/3`, this is the second of three processes that share the seeds. */

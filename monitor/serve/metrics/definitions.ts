@@ -163,6 +163,7 @@ export const METRICS = {
   tm_snapshot_age_seconds: gauge('Time since the snapshot was last received, confirmed or read from backup.'),
   tm_snapshot_created_timestamp_seconds: gauge('Date of the current snapshot.'),
   tm_snapshot_held_back_caches: gauge('Caches that a held-back snapshot drops or makes unpollable.'),
+  tm_snapshot_differing_files: gauge('Other copies of the CDN file that monitors keep using.'),
   tm_snapshot_from_backup: gauge('1 if the snapshot comes from the backup files.'),
   tm_traffic_ops_reachable: gauge(
     '1 if Traffic Ops responded to the last requests, or a CDN file replaces it.',

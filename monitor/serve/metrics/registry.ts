@@ -141,6 +141,7 @@ export function monitorState(
     throttled: served.throttled,
     pollIntervalMs: served.healthIntervalMs(),
     snapshot: served.snapshot(),
+    differingFiles: served.snapshots.differingFiles.length,
     trafficOps,
   };
 }

@@ -103,6 +103,7 @@ export interface MonitorState {
   readonly throttled?: (poller: PollerName) => number;
   readonly pollIntervalMs: number;
   readonly snapshot: Snapshot | null;
+  readonly differingFiles: number;
   readonly trafficOps: TrafficOpsStatus;
 }
 
@@ -269,6 +270,7 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_snapshot_age_seconds: acceptedAt === null ? [] : one(ageSeconds(nowMs, acceptedAt)),
     tm_snapshot_created_timestamp_seconds: created === undefined ? [] : one(created),
     tm_snapshot_held_back_caches: one(trafficOps.heldBackCaches),
+    tm_snapshot_differing_files: one(monitor.differingFiles),
     tm_snapshot_from_backup: flag(snapshot?.source === 'backup'),
     tm_traffic_ops_reachable: flag(trafficOps.trafficOpsReachable),
   };

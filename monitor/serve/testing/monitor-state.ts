@@ -50,6 +50,7 @@ export function monitorOf(
     pollsForOthers: 0,
     pollIntervalMs: 2000,
     snapshot: snapshotOf({ caches }),
+    differingFiles: 0,
     trafficOps: {
       cdn: undefined,
       usingDummyTo: false,

@@ -17,6 +17,8 @@ export interface Overview {
   readonly settings: Settings;
   readonly snapshot: Snapshot | null;
   readonly trafficOps: TrafficOpsStatus;
+  /** As in `SnapshotSync`. */
+  readonly differingFiles?: readonly string[];
   readonly gateClosedReason: string | null;
   /** The reason why routers get no combined states, or null if they do. */
   readonly quorumProblem: string | null;
@@ -69,6 +71,7 @@ export function overviewText(source: Overview, counts: CacheCounts): string {
     cdn: snapshot?.cdn ?? trafficOps.cdn ?? settings.ops.cdnName,
     trafficOps: withoutCredentials(settings.ops.url),
     cdnFile: cdnFileName(settings.ops),
+    differingFiles: source.differingFiles,
     isTrafficOpsReachable: trafficOps.trafficOpsReachable,
     trafficOpsError: trafficOps.lastError,
     usingDummyTO: trafficOps.usingDummyTo,

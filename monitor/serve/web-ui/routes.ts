@@ -119,6 +119,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         monitor: served.monitorName(),
         settings: served.settings(),
         snapshot: served.snapshot(),
+        differingFiles: served.snapshots.differingFiles,
         trafficOps: served.trafficOps(),
         gateClosedReason: served.gateClosedReason(),
         quorumProblem: noVerdictsReason(served),

@@ -247,5 +247,8 @@ export class Summary {
     const aboutSnapshot = snapshotNotice(overview);
     byId('notice-snapshot').hidden = aboutSnapshot === '';
     setText(byId('about-snapshot'), aboutSnapshot);
+    const { differingFiles = [] } = overview;
+    byId('notice-files').hidden = differingFiles.length === 0;
+    setText(byId('differing-files'), differingFiles.join(', '));
   }
 }

@@ -6,6 +6,7 @@ import { operationOf } from './operation.ts';
 import { operationsRoutes } from './operations-routes.ts';
 import { routerRoutes } from './router-routes.ts';
 import { namedSchemas } from './shapes.ts';
+import { snapshotStateRoute } from './snapshot-state-route.ts';
 import { statisticsRoutes } from './statistics-routes.ts';
 import { transferRoutes } from './transfer-routes.ts';
 import { verdictRoutes } from './verdict-routes.ts';
@@ -37,7 +38,7 @@ const areas = [
   {
     name: 'Between monitors',
     description: 'What monitors ask each other. They answer before the monitor is ready.',
-    routes: [...monitorRoutes, ...transferRoutes],
+    routes: [...monitorRoutes, snapshotStateRoute, ...transferRoutes],
   },
 ];
 

@@ -151,6 +151,9 @@ const observations = object(
       'The healthy caches that have no row in `caches`. Only for another group with the same layout.',
     ),
     layout: string('The layout of the summaries.'),
+    snapshotId: string(
+      'The snapshot whose addresses and ports the rows are about, as in `/api/snapshot-state`.',
+    ),
     reached: list(string(), 'The groups of `relay` that respond to the sender itself.'),
     snapshot: about(statuses, 'The statuses in a snapshot that is newer than `snapshotDate`.'),
     heldBack: about(
@@ -249,7 +252,7 @@ const secondOpinion = object({
 });
 
 const NOT_DISTRIBUTED = textError('The monitor is in legacy mode.');
-const NO_PLAN = 'The monitor has no snapshot or no assignment yet.';
+export const NO_PLAN = 'The monitor has no snapshot or no assignment yet.';
 
 export const monitorRoutes: readonly RouteDescription[] = [
   {

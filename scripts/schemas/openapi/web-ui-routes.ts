@@ -53,6 +53,10 @@ const overview = object({
   cdn: string(),
   trafficOps: string('Its URL. Empty with a CDN file.'),
   cdnFile: nullable(string('The CDN file or its ConfigMap, if that replaces Traffic Ops.')),
+  differingFiles: list(
+    string(),
+    'One monitor for each other copy of the CDN file, if copies keep differing.',
+  ),
   isTrafficOpsReachable: boolean(),
   trafficOpsError: nullable(string()),
   usingDummyTO,
