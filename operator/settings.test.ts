@@ -92,6 +92,7 @@ const refused: readonly [changes: Record<string, string>, reason: RegExp][] = [
     { TRAFFIC_OPS_URL: 'https://me:secret@to.example.net' },
     /^Error: TRAFFIC_OPS_URL contains a user or password: put them into the Secret$/,
   ],
+  [{ TRAFFIC_OPS_URL: 'https://me:/secret@to.example.net' }, /contains a user or password/],
   [{ TRAFFIC_OPS_SECRET_URLS: 'apac' }, /TRAFFIC_OPS_SECRET_URLS has "apac": it has to be SECRET=URL/],
   [{ NETWORK_POLICY_SOURCES: '{}' }, /NETWORK_POLICY_SOURCES is "{}": it has to be a JSON array/],
   [{ SITE_NAME: 'cg-a' }, /only one of SITE_NAME and SITE_TLS_SECRET is set/],

@@ -189,6 +189,75 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
     await untilDown(0);
   });
 
+  step('two groups hold a closed port back together, and follow it once a pod has served it', async () => {
+    await upgrade({ one: {}, two: {} });
+    const { world, trafficOps } = guarded.cdn;
+    const closed = world.caches.flatMap(({ cachegroup }, index) =>
+      cachegroup === world.caches[1]?.cachegroup ? index : [],
+    );
+    const publish = (path: string): number => {
+      guarded.publish((monitoring) => ({
+        ...JSON.parse(JSON.stringify(monitoring).replaceAll('/_astats?', path)),
+        trafficServers: monitoring.trafficServers.map((server) =>
+          closed.some((index) => cacheAt(index) === server.hostname) ? { ...server, port: 9 } : server,
+        ),
+      }));
+      return trafficOps.content.snapshot.stats.date;
+    };
+    const fromPods = async (path: string): Promise<string[]> =>
+      Promise.all(
+        (await monitors('status.podIP'))
+          .split(' ')
+          .map(async (host) => (await ask({ host, port: 8080, path, timeoutMs: 10_000 })).text),
+      );
+    const dates = async (): Promise<number[]> =>
+      (await fromPods('/publish/CrConfig')).map((text) => JSON.parse(text).stats.date);
+    const untilAllHold = () =>
+      until('all pods to hold the snapshot back', async () =>
+        (await fromPods('/api/overview')).every((text) => JSON.parse(text).heldSnapshot !== null),
+      );
+    const replace = async (pods: string): Promise<void> => {
+      await kubectl(`delete pod ${pods}`);
+      await until(
+        'new pods',
+        async () => (await monitors('status.containerStatuses[0].ready')) === 'true true true true',
+      );
+    };
+
+    // The new path works, so the group without the closed port passes its own trial.
+    const held = publish('/_astats?new&');
+    await untilAllHold();
+    await replace('tm-one-0 tm-two-0');
+    await untilAllHold();
+    assert.ok(!(await dates()).includes(held));
+    await untilDown(0);
+
+    const released = publish('/_astat?');
+    const scaleOperator = (replicas: number) => kubectl(`scale deployment --all --replicas=${replicas}`);
+    await scaleOperator(0);
+    await until('the operator to stop', async () => !(await kubectl('get pods')).includes('operator'));
+    const cfg = JSON.parse(
+      await kubectl('get configmap tm-one --output=jsonpath={.data.traffic_monitor\\.cfg}'),
+    );
+    const data = { 'traffic_monitor.cfg': JSON.stringify({ ...cfg, snapshot_shrink_hold_ms: 0 }) };
+    await kubectl(`patch configmap tm-one --patch=${JSON.stringify({ data })}`);
+    await replace('tm-one-0');
+    await until('all pods to follow', async () => (await dates()).every((date) => date === released));
+    await scaleOperator(1);
+    await until('the operator to follow', async () =>
+      (await untilReason('one', 'TrafficOpsReachable', 'SnapshotHeldBack')).includes(
+        new Date(released * 1000).toISOString(),
+      ),
+    );
+    await replace('tm-one-0');
+    await untilAllHold();
+    assert.deepEqual([...new Set(await dates())], [released]);
+    await untilDown(0, ...closed);
+    guarded.publish();
+    await untilDown(0);
+    await upgrade({ one: {} });
+  });
+
   step('a cluster without IPv6 gets a condition', async () => {
     const ipv6 = { address: '2001:db8::1', gateway: null, serviceAddress: true };
     guarded.publish((monitoring) => ({

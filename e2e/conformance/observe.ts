@@ -49,8 +49,8 @@ function withGroupedEvents(document: Json, { events }: Fetch, mark: number): Jso
   return groupEvents(document, events === 'last' ? { lastOnly: true } : { after: mark });
 }
 
-/** A monitor sends these for its web UI, at times of its own choice. */
-const FOR_WEB_UI = /^\/api\/(history|cache-values)\?/;
+/** A monitor sends these for its web UI and to compare snapshots, at times of its own choice. */
+const IGNORED_ROUTES = /^\/api\/(history|cache-values|snapshot-state|crconfig-history)(\?|$)/;
 
 /** The distinct requests that a cache or peer got. */
 export function observeSeen(world: World, check: Seen): JsonObject {
@@ -58,7 +58,7 @@ export function observeSeen(world: World, check: Seen): JsonObject {
   for (const { method, url, via, headers } of world
     .actor(check.actor)
     .requests.slice(-(check.last ?? 1000))) {
-    if (FOR_WEB_UI.test(url)) continue;
+    if (IGNORED_ROUTES.test(url)) continue;
     const row: JsonObject = { method, url };
     if (check.showVia) row['via'] = via;
     for (const name of check.showHeaders ?? []) row[name] = headers[name]?.toString() ?? null;

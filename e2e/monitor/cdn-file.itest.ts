@@ -187,7 +187,6 @@ describe('a monitor with a CDN file', () => {
         const config = write(`${name}.cfg`, JSON.stringify(settings));
         return new MonitorChild(t, ['--cdn', file, '--config', config, '--listen', `127.0.0.1:${port}`]);
       });
-      const copiedMs = Date.now();
       for (const { port } of [london, paris])
         await untilCodes(port, { 'edge-1': 200, 'edge-2': 200, 'edge-3': 503 });
       const [route, sign] =
@@ -200,14 +199,27 @@ describe('a monitor with a CDN file', () => {
         LIMIT_MS,
       );
       if (kind !== 'peers') {
-        // An edit of one copy drains the cache everywhere. Dates have whole seconds, and it must be the newest.
-        await until('a later date', () => Date.now() > copiedMs + 1100);
+        // An edit of one copy drains the cache everywhere.
         write('london.yaml', drained(cdn));
         await untilCodes(paris.port, { 'edge-2': 503 });
         assert.match(
           (await timeline(paris.port)).join(),
           /applied: status: REPORTED → ADMIN_DOWN for cache edge-2/,
         );
+      }
+      if (kind === 'groups') {
+        // A later file neither ends that drain nor removes a cache.
+        write('paris.yaml', cdn.replace('edge-1:', 'edge-9:'));
+        await untilCodes(paris.port, { 'edge-1': 404 });
+        const warning = /^WARNING.*the CDN file differs from the copy on tm-paris/m;
+        await until('the warning', () => warning.test(monitors[0]?.stdout ?? ''), LIMIT_MS);
+        await untilCodes(london.port, { 'edge-1': 200, 'edge-2': 503 });
+        const untilShown = (route: string, text: string) =>
+          until(text, async () => (await get(london.port, route)).text.includes(text), LIMIT_MS);
+        await untilShown('/api/overview', '"differingFiles":["tm-paris"]');
+        await untilShown('/metrics', 'tm_snapshot_differing_files 1');
+        monitors[0]?.signal('SIGKILL');
+        await untilCodes(paris.port, { 'edge-2': 200 });
       }
       assert.doesNotMatch(monitors.map(({ stdout, stderr }) => stdout + stderr).join(), /Traffic Ops/);
     });

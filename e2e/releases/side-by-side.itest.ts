@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
+import { readSnapshotState } from '../../monitor/snapshot-sync/state-format.ts';
 import { releases } from '../../scripts/promises/releases.ts';
+import { freePort } from '../../sim/listening.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { checkOutRelease } from '../cluster/testing/earlier-release.ts';
 import { Fleet } from '../distributed/testing/fleet.ts';
@@ -16,6 +18,13 @@ const chosen = process.env['EARLIER_RELEASE'];
 const OLD = ['emea-0', 'apac-0', 'apac-1'];
 const GROUPS = ['emea', 'amer', 'apac'];
 
+const WORLD = {
+  edges: 9,
+  cachegroups: 3,
+  intervals: { health: 1000, peers: 1000, trafficOps: 5000 },
+  profile: { connectionTimeoutMs: 4000, thresholds: { loadavg: '25.0' } },
+};
+
 for (const commit of chosen === undefined ? releases.slice(-2) : [chosen])
   it(`monitors of ${commit} and current ones give the same verdicts`, { timeout: 900_000 }, (t) =>
     runBeside(t, commit),
@@ -24,14 +33,7 @@ for (const commit of chosen === undefined ? releases.slice(-2) : [chosen])
 async function runBeside(t: TestContext, commit: string): Promise<void> {
   const earlier = await checkOutRelease(commit);
   t.after(() => earlier.remove());
-  const cdn = await SimulatedCdn.start({
-    world: {
-      edges: 9,
-      cachegroups: 3,
-      intervals: { health: 1000, peers: 1000, trafficOps: 5000 },
-      profile: { connectionTimeoutMs: 4000, thresholds: { loadavg: '25.0' } },
-    },
-  });
+  const cdn = await SimulatedCdn.start({ world: WORLD });
   t.after(() => cdn.close());
   const network = await SiteNetwork.start(t, cdn);
   const samples = [...new Map(cdn.world.caches.map((cache) => [cache.cachegroup, cache])).values()];
@@ -92,4 +94,53 @@ async function runBeside(t: TestContext, commit: string): Promise<void> {
     await failEach();
   });
   t.diagnostic(`${await verdicts.stop()} answers read`);
+  await t.test('while a snapshot closes the port of one cachegroup', (step) => {
+    for (const { child } of fleet.monitors) child.signal('SIGKILL');
+    return closePorts(step, commit, earlier.sources);
+  });
+}
+
+async function closePorts(t: TestContext, commit: string, sources: string): Promise<void> {
+  const cdn = await SimulatedCdn.start({ world: { ...WORLD, edges: 6, cachegroups: 2 } });
+  t.after(() => cdn.close());
+  const groups = ['old', 'current'];
+  const cachegroups = [...new Set(cdn.world.caches.map(({ cachegroup }) => cachegroup))];
+  const programOf = (name: string) =>
+    name === 'old-0' ? ([process.execPath, join(sources, 'monitor/main.ts')] as const) : undefined;
+  const owners = new Map(groups.map((name, index) => [groupName(name), cachegroups.slice(index, index + 1)]));
+  const fleet = await Fleet.start(t, cdn, { groups, membersEach: 1, redundancy: 'All', programOf }, owners);
+  await fleet.untilOpen();
+  const { folder } = fleet.monitors.find(({ group }) => group === 'current') ?? assert.fail();
+  const { content } = cdn.trafficOps;
+  const port = await freePort();
+  // The new URL works, so the other group passes its own trial.
+  const closeIn = (closed: string | undefined): void =>
+    cdn.trafficOps.replace({
+      ...content,
+      monitoring: {
+        ...JSON.parse(JSON.stringify(content.monitoring).replaceAll('/_astats?', '$&new&')),
+        trafficServers: content.monitoring.trafficServers.map((one) =>
+          one.cachegroup === closed ? { ...one, port } : one,
+        ),
+      },
+    });
+  // Only this release runs a trial, and keeps the result to itself.
+  if (commit === '352a3896') {
+    closeIn(cachegroups[0]);
+    await until('its failure to count', async () => {
+      const { text } = await folder.get(
+        `/api/snapshot-state?trial=${cdn.trafficOps.content.snapshot.stats.date}`,
+      );
+      const { trial } = readSnapshotState(JSON.parse(text));
+      return trial?.results.some(({ monitor, failure }) => monitor === 'old-0' && failure !== null) === true;
+    });
+  }
+  if (releases.indexOf(commit) > releases.indexOf('352a3896')) return;
+  closeIn(cachegroups[1]);
+  await until('the current monitor to follow the snapshot that the old one serves', async () => {
+    const states = await folder.states();
+    return cdn.world.caches.every(
+      ({ name, cachegroup }) => states[name]?.isAvailable === (cachegroup !== cachegroups[1]),
+    );
+  });
 }

@@ -42,7 +42,7 @@ export function crStatesViews(
       combined.localServices,
       () => combined.stays(Date.now()),
     );
-    return { all, raw, local: combined };
+    return { all, raw, local: all };
   }
   const ownCaches = (): CrStatesView['sorted'] =>
     states.sorted.filter(({ monitored }) => group.hasOwnVerdict(monitored.name));

@@ -162,6 +162,11 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     events,
     settings: () => settings({}, { statPolling }),
     snapshot: () => snapshot,
+    snapshots: {
+      state: () => null,
+      differingFiles: [],
+      moves: { newNames: new Map(), movingFrom: () => undefined },
+    },
     trafficOps: () => ({
       cdn: snapshot.cdn,
       usingDummyTo: false,

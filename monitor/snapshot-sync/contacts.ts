@@ -21,6 +21,8 @@ export interface Contact extends Member {
   state: SnapshotState | null;
   /** The newest snapshot that all its verdicts fit. */
   provenId?: string;
+  /** The time at which it was found to have another snapshot than before. */
+  changedMs?: number;
   /** `unknown`: it responds, but says nothing of its snapshot. Null until the first request has ended. */
   outcome: 'answered' | 'unknown' | 'failed' | null;
   askedMs: number;
@@ -40,13 +42,15 @@ export interface ContactsConfig {
   readonly cdn: string;
   readonly links: readonly Pick<Link, 'inTurn'>[];
   readonly timeoutMs: number;
+  /** The time for which an older monitor may keep the verdict of an old address, without saying so. */
+  readonly olderMoveMs: number;
 }
 
 /** Asks one member of each link for the state of its snapshot. Older members pass nothing on, so it asks all of those. */
 export class Contacts {
   readonly #options: ContactsOptions;
   readonly #contacts = new Map<string, Contact>();
-  #config: ContactsConfig = { cdn: '', links: [], timeoutMs: 0 };
+  #config: ContactsConfig = { cdn: '', links: [], timeoutMs: 0, olderMoveMs: 0 };
 
   constructor(options: ContactsOptions) {
     this.#options = options;
@@ -109,9 +113,16 @@ export class Contacts {
     const state = typeof result === 'object' && result.cdn === this.#config.cdn ? result : null;
     contact.isRunning = false;
     contact.outcome = state !== null ? 'answered' : result === 'failed' ? result : 'unknown';
-    if (state !== null) contact.state = { ...state, caches: undefined, endpoints: undefined };
-    if (state?.isMoving === false) contact.provenId = state.id;
+    if (state !== null) this.#store(contact, state, nowMs);
     this.#options.onResult(state, request, nowMs);
+  }
+
+  #store(contact: Contact, state: SnapshotState, nowMs: number): void {
+    if (state.id !== (contact.state ?? state).id) contact.changedMs = nowMs;
+    const isRecent = nowMs < (contact.changedMs ?? Number.NEGATIVE_INFINITY) + this.#config.olderMoveMs;
+    const isMoving = this.#isOlder(contact) ? isRecent : state.isMoving;
+    contact.state = { ...state, isMoving, caches: undefined, endpoints: undefined };
+    if (!isMoving) contact.provenId = state.id;
   }
 
   async #fetch({ name, url }: Contact, request: StateRequest): Promise<SnapshotState> {

@@ -67,7 +67,8 @@ export class FileCopies {
   /** Returns one monitor for each other copy, once the copies have differed for `ROLLOUT_MS`. */
   differing(nowMs: number): readonly string[] {
     if (nowMs - (this.#differSinceMs ?? nowMs) < ROLLOUT_MS) return [];
-    return [...new Map([...this.#others.values()].map(({ id, monitor }) => [id, monitor])).values()].sort();
+    const byId = new Map([...this.#others.values()].map(({ id, monitor }) => [id, monitor]));
+    return [...new Set(byId.values())].sort();
   }
 
   /** Returns the caches that have another address or port in a copy, or null if that is unknown. */

@@ -132,13 +132,18 @@ export class SnapshotSync implements OtherSnapshots {
   }
 
   /** Asks the monitors of this plan from now on. Call it once `links` has them. */
-  connect({ peers, groups, caches: { settings } }: Plan): void {
+  connect({ peers, groups, caches: { settings, parameters } }: Plan): void {
     const ofPeers = peers.targets.map(({ peer, url }) => ({
       inTurn: [{ name: peer, url: new URL(url).origin }],
     }));
     const links =
       settings.developerCaches.length > 0 ? [] : groups === null ? ofPeers : this.#options.links.all;
-    this.#contacts.apply({ cdn: this.#cdn, links, timeoutMs: 2 * settings.httpTimeoutMs });
+    this.#contacts.apply({
+      cdn: this.#cdn,
+      links,
+      timeoutMs: 2 * settings.httpTimeoutMs,
+      olderMoveMs: 2 * parameters.healthIntervalMs,
+    });
     this.#contacts.tick(clock.now());
     this.#timer ??= setInterval(() => {
       try {

@@ -27,20 +27,23 @@ interface Situation extends Pick<RandomEdit, 'cdn'> {
   readonly cache: SimulatedCache;
   /** The monitor whose states the router has. */
   readonly source: SimulatedMonitor;
+  /** The date of the snapshot that it followed when it answered. */
+  readonly sourceDate: number;
   /** The fault, from its start until the monitors have had time to recover from it. */
   readonly fault: RandomEdit['fault'];
 }
-
-const followedDate = ({ monitoring }: SimulatedMonitor): number => Number(monitoring.snapshots.id);
 
 const isPartition = (fault: string): boolean => /^(other|everything)/.test(fault);
 
 /** The situations in which no monitor can do better. docs/snapshots.md lists them under "Limits". */
 const LIMITS: Readonly<Record<string, (situation: Situation) => boolean>> = {
-  'The router has not read the corrected CrConfig yet.': ({ router, source, cache }) =>
-    router.snapshotDate < followedDate(source) && isClosed(router, cache),
-  'A monitor that hears none of those with the new snapshot cannot follow it.': ({ router, source, fault }) =>
-    isPartition(fault) && followedDate(source) < router.snapshotDate,
+  'The router has not read the corrected CrConfig yet.': ({ router, sourceDate, cache }) =>
+    router.snapshotDate < sourceDate && isClosed(router, cache),
+  'A monitor that hears none of those with the new snapshot cannot follow it.': ({
+    router,
+    sourceDate,
+    fault,
+  }) => isPartition(fault) && sourceDate < router.snapshotDate,
   'No monitor that it hears can poll the cache.': ({ edit, source, cache, fault }) => {
     const isApart = (source.group === edit.place) !== (cache.site === edit.place);
     if (fault === 'everything outside is unreachable') return isApart;
@@ -55,11 +58,12 @@ const LIMITS: Readonly<Record<string, (situation: Situation) => boolean>> = {
     cdn,
     router,
     source,
+    sourceDate,
     edit,
     cache,
   }) =>
     edit.edits.get(cache.name)?.includes('name') === true &&
-    router.snapshotDate < followedDate(source) &&
+    router.snapshotDate < sourceDate &&
     cdn.monitors.some(({ startedMs }) => startedMs < source.startedMs),
 };
 
@@ -101,13 +105,13 @@ export async function checkEdit(edit: RandomEdit, fail: Fail): Promise<Map<strin
     const steadyUse = new Map<SimulatedCache, boolean>();
     for (let leftMs = ms; leftMs > 0; leftMs -= READ_MS) {
       await router.read();
-      const { source } = router;
+      const { source, sourceDate } = router;
       if (source === null) return fail('', '', 'no monitor answers the router');
       for (const cache of cdn.caches) {
         const isUsed = router.uses(cache.name);
         const [limit] =
           Object.entries(LIMITS).find(([, applies]) =>
-            applies({ edit, cdn, router, cache, source, fault }),
+            applies({ edit, cdn, router, cache, source, sourceDate, fault }),
           ) ?? [];
         const wrong = (harm: Harm): unknown =>
           limit

@@ -49,8 +49,9 @@ interface CrConfig {
 
 /** Does what Traffic Router does. It reaches every monitor, asks them in turn, and uses only answers with 200. */
 export class Router {
-  /** The monitor whose states it has. */
+  /** The monitor whose states it has, and the date of the snapshot that this followed then. */
   source: SimulatedMonitor | null = null;
+  sourceDate = 0;
   readonly #cdn: SimulatedCdn;
   readonly #crConfigMs: number;
   #crConfig: CrConfig = { contentServers: {}, stats: { date: 0 } };
@@ -87,8 +88,10 @@ export class Router {
       const [answer] = await askAll(this.#cdn, [monitor], route, TIMEOUT_MS);
       return answer?.status === 200 ? answer.body : null;
     };
+    const date = Number(monitor.monitoring.snapshots.id);
     const states = await get('/publish/CrStates');
-    if (states !== null) [this.#states, this.source] = [JSON.parse(states).caches, monitor];
+    if (states !== null)
+      [this.#states, this.source, this.sourceDate] = [JSON.parse(states).caches, monitor, date];
     const config = startMs < this.#crConfigDueMs ? null : await get('/publish/CrConfig');
     if (config !== null) {
       const next: CrConfig = JSON.parse(config);

@@ -115,7 +115,10 @@ function statusesOf(date: number, servers: Iterable<CacheServer>): SnapshotStatu
   return { date, statuses: [...groups].map(([status, some]) => [status, some.map(({ name }) => name)]) };
 }
 
-/** Snapshots omit OFFLINE caches. Many missing ones keep their status, as if the snapshot were held back. */
+/**
+ * Snapshots omit OFFLINE caches. If many are missing, or they may only have new names, they keep their status until
+ * this monitor has the caches of that snapshot.
+ */
 function changesOf(servers: Servers, newer: SnapshotStatuses | null): Map<CacheName, string> {
   const changes = new Map<CacheName, string>();
   if (newer === null) return changes;
@@ -125,7 +128,7 @@ function changesOf(servers: Servers, newer: SnapshotStatuses | null): Map<CacheN
   const inUse = [...servers.values()].filter(({ status }) => parseServerStatus(status) !== 'OFFLINE');
   const statusOf = (name: CacheName): string => statuses.get(name) ?? 'OFFLINE';
   const lost = inUse.filter(({ name }) => parseServerStatus(statusOf(name)) === 'OFFLINE').length;
-  const keepsLost = isMassLoss(lost, inUse.length);
+  const keepsLost = isMassLoss(lost, inUse.length) || [...statuses.keys()].some((name) => !servers.has(name));
   for (const { name, status } of servers.values()) {
     const isLost = parseServerStatus(statusOf(name)) === 'OFFLINE';
     if (statusOf(name) !== status && !(isLost && keepsLost)) changes.set(name, statusOf(name));

@@ -74,6 +74,10 @@ function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verd
     parts.some(({ address, by }) => by.result === 'healthy' && address.last === null)
   )
     return true;
+  // A firewall may keep the checks from a new address, so its owner gets the time that a move allows.
+  const isOnlyChecked = ({ address: { family, decision }, by }: AddressVerdict): boolean =>
+    decision.row === 'no-state' && !by.isScheduled && cache.state.unproven.includes(family);
+  if (parts.some(isOnlyChecked)) return true;
   if (decided !== null) return has('waiting') && hasSameFamilies(decided, verdict);
   // A starting monitor prefers its own first polls to an old state.
   if (phase === 'starting' && !hasOwnFailure(cache) && (has('unknown') || has('no-state'))) return true;

@@ -98,7 +98,10 @@ export class SnapshotCauses {
       const note = `only its statuses, from group ${newer.group}, until this monitor has it too`;
       // The entry that came with these statuses already covers them.
       if (!this.entryOf(newer.dateMs)?.changes.length)
-        this.#logStatuses(describeChanges(last.inForce, inForce), newer.dateMs, note, timeMs);
+        this.#logPart(describeChanges(last.inForce, inForce), newer.dateMs, note, timeMs);
+    } else if (last.inForce !== inForce) {
+      const note = `from another monitor's ${inForce.isFromFile ? 'CDN file' : 'snapshot'}`;
+      this.#logPart(describeChanges(last.inForce, inForce), null, note, timeMs);
     }
   }
 
@@ -133,7 +136,7 @@ export class SnapshotCauses {
     this.#released = null;
     const isSameDate = dateOf(before) === dateMs;
     if (isSameDate && held !== null) {
-      this.#logStatuses(changes, held.dateMs, 'only its statuses; the rest is held back', timeMs);
+      this.#logPart(changes, held.dateMs, 'only its statuses; the rest is held back', timeMs);
       return;
     }
     // A poll can pair a new date with the old monitoring config, so the changes may come one poll later.
@@ -163,7 +166,7 @@ export class SnapshotCauses {
     });
   }
 
-  #logStatuses(changes: readonly string[], dateMs: number | null, note: string, timeMs: number): void {
+  #logPart(changes: readonly string[], dateMs: number | null, note: string, timeMs: number): void {
     if (changes.length === 0) return;
     const text = { reason: summaryOf([...changes, note]), details: detailsOf(changes, [note]) };
     this.#log('applied', dateMs, timeMs, text);
