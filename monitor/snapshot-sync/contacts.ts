@@ -1,5 +1,4 @@
-import { getOrCreate, keepOnly } from '../../common/maps.ts';
-import type { Link, Links, Member } from '../links/links.ts';
+import type { Links, Member } from '../links/links.ts';
 import { isUnknownRoute, MissingRouteError } from '../links/monitor-client.ts';
 import { fetchOlderState } from './older-state.ts';
 import {
@@ -40,7 +39,8 @@ export interface ContactsOptions {
 
 export interface ContactsConfig {
   readonly cdn: string;
-  readonly links: readonly Pick<Link, 'inTurn'>[];
+  /** The members of each link. */
+  readonly links: readonly (readonly Member[])[];
   readonly timeoutMs: number;
   /** The time for which an older monitor may keep the verdict of an old address, without saying so. */
   readonly olderMoveMs: number;
@@ -48,8 +48,11 @@ export interface ContactsConfig {
 
 /** Asks one member of each link for the state of its snapshot. Older members pass nothing on, so it asks all of those. */
 export class Contacts {
+  /** The member that speaks for each link, and all older ones. */
+  current: readonly Contact[] = [];
   readonly #options: ContactsOptions;
-  readonly #contacts = new Map<string, Contact>();
+  #byName = new Map<string, Contact>();
+  #byLink: readonly (readonly Contact[])[] = [];
   #config: ContactsConfig = { cdn: '', links: [], timeoutMs: 0, olderMoveMs: 0 };
 
   constructor(options: ContactsOptions) {
@@ -57,45 +60,41 @@ export class Contacts {
   }
 
   apply(config: ContactsConfig): void {
+    const contactOf = (member: Member): Contact => {
+      const known = this.get(member.name);
+      return known?.url === member.url
+        ? known
+        : { ...member, state: null, outcome: null, askedMs: 0, isRunning: false };
+    };
     this.#config = config;
-    const urls = new Map<string, string>(
-      config.links.flatMap(({ inTurn }) => inTurn.map(({ name, url }) => [name, url])),
-    );
-    keepOnly(this.#contacts, { has: (name) => urls.get(name) === this.get(name)?.url });
+    this.#byLink = config.links.map((members) => members.map(contactOf));
+    this.#byName = new Map(this.#byLink.flat().map((one) => [one.name, one]));
+    this.#chooseSpeakers();
   }
 
   get(monitor: string): Contact | undefined {
-    return this.#contacts.get(monitor);
-  }
-
-  /** The member that speaks for each link, and all older ones. */
-  get current(): readonly Contact[] {
-    return this.#config.links.flatMap(({ inTurn }) => {
-      const members = inTurn.map((member) => this.#contactOf(member));
-      const isOlder = (one: Contact): boolean => this.#isOlder(one);
-      const newer = members.filter((one) => !isOlder(one));
-      // The speaker stays while it answers. Otherwise each of the others gets its turn.
-      const byTime = newer.sort((a, b) => a.askedMs - b.askedMs);
-      const speaker =
-        byTime.findLast(({ outcome }) => outcome === 'answered') ??
-        byTime.find((one) => one.isRunning) ??
-        byTime[0];
-      return members.filter((one) => one === speaker || isOlder(one));
-    });
+    return this.#byName.get(monitor);
   }
 
   /** Sends the requests that are due. A new monitor gets one in any case, which shows whether it is older. */
   tick(nowMs: number): void {
     const { pauseMs, onFault } = this.#options;
     const due = this.current.filter((one) => nowMs - one.askedMs >= pauseMs(one));
-    for (const contact of this.#contacts.values())
+    for (const contact of this.#byName.values())
       if (!contact.isRunning && (contact.outcome === null || due.includes(contact)))
         this.#ask(contact, nowMs).catch(onFault);
   }
 
-  #contactOf(member: Member): Contact {
-    const create = (): Contact => ({ ...member, state: null, outcome: null, askedMs: 0, isRunning: false });
-    return getOrCreate(this.#contacts, member.name, create);
+  /** A speaker stays while it answers. Otherwise each of the other members gets its turn. */
+  #chooseSpeakers(): void {
+    this.current = this.#byLink.flatMap((members) => {
+      const newer = members.filter((one) => !this.#isOlder(one)).sort((a, b) => a.askedMs - b.askedMs);
+      const speaker =
+        newer.findLast(({ outcome }) => outcome === 'answered') ??
+        newer.find((one) => one.isRunning) ??
+        newer[0];
+      return members.filter((one) => one === speaker || !newer.includes(one));
+    });
   }
 
   #isOlder({ url }: Contact): boolean {
@@ -114,6 +113,7 @@ export class Contacts {
     contact.isRunning = false;
     contact.outcome = state !== null ? 'answered' : result === 'failed' ? result : 'unknown';
     if (state !== null) this.#store(contact, state, nowMs);
+    this.#chooseSpeakers();
     this.#options.onResult(state, request, nowMs);
   }
 

@@ -133,11 +133,11 @@ export class SnapshotSync implements OtherSnapshots {
 
   /** Asks the monitors of this plan from now on. Call it once `links` has them. */
   connect({ peers, groups, caches: { settings, parameters } }: Plan): void {
-    const ofPeers = peers.targets.map(({ peer, url }) => ({
-      inTurn: [{ name: peer, url: new URL(url).origin }],
-    }));
-    const links =
-      settings.developerCaches.length > 0 ? [] : groups === null ? ofPeers : this.#options.links.all;
+    const all =
+      groups === null
+        ? peers.targets.map(({ peer, url }) => [{ name: peer, url: new URL(url).origin }])
+        : this.#options.links.all.map(({ inTurn }) => inTurn);
+    const links = settings.developerCaches.length > 0 ? [] : all;
     this.#contacts.apply({
       cdn: this.#cdn,
       links,
@@ -272,7 +272,8 @@ export class SnapshotSync implements OtherSnapshots {
 
   #reviewFiles(nowMs: number): void {
     const { log, onChange } = this.#options;
-    this.#files?.expire(nowMs);
+    if (this.#files === null) return;
+    this.#files.expire(nowMs);
     const [drains, differing] = [this.#wantedDrains, this.differingFiles];
     if (!isDeepStrictEqual(drains, this.#drains)) {
       log.info(

@@ -94,6 +94,16 @@ testSeeds(
   ],
 );
 
+testSeeds(
+  'snapshots',
+  [
+    // The statuses of a newer snapshot take a renamed cache for OFFLINE.
+    367,
+    // An owner whose caches all have a closed port cannot confirm its failures.
+    149,
+  ],
+);
+
 /** The monitor still has these faults. Each seed must fail in this way; once it passes, it belongs above. */
 const OPEN_FAULTS = [
   // With stats_over_http and health.fall 3, a restarted legacy monitor needs about 10 s to see a bandwidth overload.

@@ -288,6 +288,7 @@ export class ObservedCaches {
       observations: address.observations,
       last,
       answeredMs,
+      isUnproven: cache.state.unproven.includes(address.family),
       overloadsSinceMs: nowMs - POLLS_TO_MEASURE_LOAD * rules.intervalMs,
       protocol: rules.protocol,
       usesSecondOpinions: asks,

@@ -54,6 +54,7 @@ const factsOf = (observations: readonly Observation[], changes: Partial<Facts>):
   ...{ status: 'REPORTED', observations, last: LAST, answeredMs: LAST.atMs, overloadsSinceMs: NEVER },
   ...{ protocol: 'optimistic', usesSecondOpinions: true, isOverdue: false },
   cachegroupFailure: null,
+  isUnproven: false,
   hasAnswered: () => true,
   isOwner: ({ group }) => group === 'a',
   isWitness: () => true,

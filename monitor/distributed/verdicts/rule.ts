@@ -27,6 +27,8 @@ export interface Facts {
   readonly last: Observation | null;
   /** The time of the last answer that any monitor got. */
   readonly answeredMs: number;
+  /** True while routers get the verdict of an address or port that the cache has left. */
+  readonly isUnproven: boolean;
   /** Monitors that take nothing over measure rates with their checks, which can lift a finding from before this time. */
   readonly overloadsSinceMs: number;
   readonly protocol: HealthProtocol;
@@ -102,7 +104,7 @@ function firstRule(facts: Facts): Decision {
 
 /** Once a last state has ended, an owner's failure needs no confirmation. Without a verdict, routers would keep that state. */
 const failureAfterLastState = (facts: Facts): Observation | undefined =>
-  facts.answeredMs > NEVER
+  facts.answeredMs > NEVER || facts.isUnproven
     ? facts.observations.find((one) => !isAnswer(one) && rankOf(one, facts) === OWNER)
     : undefined;
 
