@@ -42,7 +42,7 @@ export class CrStatesWriter {
   readonly #view: CrStatesView;
   readonly #texts: ByteString[] = [];
   // The values that each text was built from. Parallel arrays are twice as quick to compare as objects.
-  readonly #caches: PublishedCache[] = [];
+  readonly #names: string[] = [];
   readonly #verdicts: (Verdict | null)[] = [];
   readonly #timesMs: number[] = [];
 
@@ -55,8 +55,7 @@ export class CrStatesWriter {
     const { sorted, deliveryServices } = this.#view;
     const parts = ['{"caches":{'];
     for (let start = 0; start < sorted.length; start += BATCH_SIZE) parts.push(this.#batchAt(start, sorted));
-    for (const kept of [this.#texts, this.#caches, this.#verdicts, this.#timesMs])
-      kept.length = sorted.length;
+    for (const kept of [this.#texts, this.#names, this.#verdicts, this.#timesMs]) kept.length = sorted.length;
     const services = deliveryServices.sorted.map(
       (id) =>
         `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
@@ -72,7 +71,8 @@ export class CrStatesWriter {
     const end = Math.min(start + BATCH_SIZE, sorted.length);
     for (let index = start; index < end; index++) {
       const cache = sorted[index] as PublishedCache;
-      const hasSameHead = this.#caches[index] === cache && this.#verdicts[index] === cache.verdict;
+      const hasSameHead =
+        this.#names[index] === cache.monitored.name && this.#verdicts[index] === cache.verdict;
       if (!hasSameHead || this.#timesMs[index] !== (cache.lastPollMs ?? NEVER_POLLED))
         this.#rebuild(index, cache, hasSameHead);
     }
@@ -84,7 +84,7 @@ export class CrStatesWriter {
     const head = hasSameHead ? text.slice(0, text.lastIndexOf(TIME_KEY)) : headOf(cache, index);
     // `join` returns a flat string, which is quicker to copy than the result of a template.
     this.#texts[index] = [head, TIME_KEY, rfc3339(cache.lastPollMs), '"}'].join('');
-    this.#caches[index] = cache;
+    this.#names[index] = cache.monitored.name;
     this.#verdicts[index] = cache.verdict;
     this.#timesMs[index] = cache.lastPollMs ?? NEVER_POLLED;
   }

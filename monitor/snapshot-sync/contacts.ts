@@ -11,6 +11,9 @@ import {
 /** The pause between two requests over one link: while news spreads, while monitors differ, and otherwise. */
 export const PAUSES_MS = { news: 500, differing: 3000, calm: 15_000 } as const;
 
+/** Every monitor gets a request this often, which shows whether it is older. It may have been rolled back. */
+const MAX_PAUSE_MS = 300_000;
+
 /** A list of 100,000 caches would fit. */
 const MAX_BYTES = 128 * 2 ** 20;
 const MAX_TRANSFER_MS = 60_000;
@@ -19,7 +22,7 @@ const MAX_TRANSFER_MS = 60_000;
 export interface Contact extends Member {
   state: SnapshotState | null;
   /** The newest snapshot that all its verdicts fit. */
-  provenId?: string;
+  provenId?: string | undefined;
   /** The time at which it was found to have another snapshot than before. */
   changedMs?: number;
   /** `unknown`: it responds, but says nothing of its snapshot. Null until the first request has ended. */
@@ -64,7 +67,7 @@ export class Contacts {
       const known = this.get(member.name);
       return known?.url === member.url
         ? known
-        : { ...member, state: null, outcome: null, askedMs: 0, isRunning: false };
+        : { ...member, state: null, outcome: null, askedMs: -MAX_PAUSE_MS, isRunning: false };
     };
     this.#config = config;
     this.#byLink = config.links.map((members) => members.map(contactOf));
@@ -76,12 +79,12 @@ export class Contacts {
     return this.#byName.get(monitor);
   }
 
-  /** Sends the requests that are due. A new monitor gets one in any case, which shows whether it is older. */
+  /** Sends the requests that are due. */
   tick(nowMs: number): void {
     const { pauseMs, onFault } = this.#options;
     const due = this.current.filter((one) => nowMs - one.askedMs >= pauseMs(one));
     for (const contact of this.#byName.values())
-      if (!contact.isRunning && (contact.outcome === null || due.includes(contact)))
+      if (!contact.isRunning && (nowMs - contact.askedMs >= MAX_PAUSE_MS || due.includes(contact)))
         this.#ask(contact, nowMs).catch(onFault);
   }
 
@@ -112,6 +115,7 @@ export class Contacts {
     const state = typeof result === 'object' && result.cdn === this.#config.cdn ? result : null;
     contact.isRunning = false;
     contact.outcome = state !== null ? 'answered' : result === 'failed' ? result : 'unknown';
+    if (contact.outcome === 'unknown') contact.provenId = undefined;
     if (state !== null) this.#store(contact, state, nowMs);
     this.#chooseSpeakers();
     this.#options.onResult(state, request, nowMs);

@@ -24,6 +24,7 @@ export class FollowedCaches {
   /** As in `SnapshotState`. The first snapshot counts as a change, because the one before it is unknown. */
   changedDate = 0;
   #firstDate: number | undefined;
+  #cdn = '';
   #applied: Caches = { caches: new Map(), cachegroups: new Map() };
   /** Another monitor's caches, while this one's snapshot is older. */
   #newer: (Caches & { readonly date: number }) | null = null;
@@ -33,7 +34,8 @@ export class FollowedCaches {
 
   /** Returns this monitor's snapshot with the newest caches. They get its profiles, since others hide their passwords. */
   follow(snapshot: Snapshot): Snapshot {
-    if (snapshot.monitoring.isFromFile || dateOf(snapshot) >= (this.#newer?.date ?? 0)) this.#newer = null;
+    const isUnrelated = snapshot.monitoring.isFromFile || snapshot.cdn !== this.#cdn;
+    if (isUnrelated || dateOf(snapshot) >= (this.#newer?.date ?? 0)) this.#newer = null;
     if (this.#newer === null) return snapshot;
     const own = withHttpsPorts(snapshot);
     const [anyCache] = own.caches.values();
@@ -57,6 +59,13 @@ export class FollowedCaches {
     const before = this.#applied.caches;
     this.#applied = { caches, cachegroups };
     this.date = this.#newer?.date ?? dateOf(snapshot);
+    this.#cdn = snapshot.cdn;
+    // A date in the future has been corrected, or the monitor has changed its CDN.
+    if (this.date < this.changedDate) {
+      this.#firstDate = this.changedDate = this.date;
+      this.#namedDates.clear();
+      this.#movedDates.clear();
+    }
     if (before.size !== caches.size) this.changedDate = this.date;
     const isFirst = this.#firstDate === undefined;
     this.#firstDate ??= this.date;

@@ -11,7 +11,7 @@ import type { TrialFailure } from '../../common/traffic-ops/shrink-guard.ts';
 import { dateOfId, snapshotId } from '../../common/traffic-ops/snapshot-id.ts';
 import type { Contact } from './contacts.ts';
 import type { MonitorResult, TrialState } from './state-format.ts';
-import type { TrySample } from './trial-polls.ts';
+import type { SampleResult, TrySample } from './trial-polls.ts';
 
 /** The longest wait for the results of other monitors, after this one's own. */
 export const TRIAL_WAIT_MS = 10_000;
@@ -47,6 +47,8 @@ export class SharedTrial {
   readonly #standIn: string;
   /** Keyed by monitor. `heardMs` is the last time at which that monitor still had this result. */
   readonly #results = new Map<string, MonitorResult & { readonly heardMs: number }>();
+  /** The caches behind each of this monitor's results. */
+  readonly #tried = new Map<string, ReadonlySet<CacheName>>();
   #run: Run | null = null;
 
   constructor(options: SharedTrialOptions) {
@@ -143,12 +145,17 @@ export class SharedTrial {
   }
 
   async #try(run: Run, monitor: string, caches: readonly CacheName[]): Promise<void> {
-    const { self, trySample, clock } = this.#options;
-    const { changes, signal, changesCaches } = run;
-    const result =
-      caches.length === 0 || !this.#isCurrent(run) ? 'passed' : await trySample(changes, caches, signal);
+    const { self, clock } = this.#options;
+    const { changes, changesCaches } = run;
+    // Healthy caches that this monitor has taken over since a failure must not outweigh it.
+    const failed = this.#results.get(monitor)?.failure ? this.#tried.get(monitor) : undefined;
+    let tried = failed === undefined ? caches : caches.filter((cache) => failed.has(cache));
+    let result = await this.#sample(run, tried);
+    if (result === 'passed' && tried.length < caches.length)
+      [tried, result] = [caches, await this.#sample(run, caches)];
     if (!this.#isCurrent(run) || (result === 'silent' && this.#results.has(monitor))) return;
-    const covered = monitor === self && result !== 'silent' ? caches : [];
+    this.#tried.set(monitor, new Set(tried));
+    const covered = monitor === self && result !== 'silent' ? tried : [];
     const cachegroups = new Set(
       covered.flatMap((one) => changes.fresh.monitoring.caches.get(one)?.cachegroup ?? []),
     );
@@ -160,6 +167,11 @@ export class SharedTrial {
       failure,
       heardMs: clock.now(),
     });
+  }
+
+  async #sample(run: Run, caches: readonly CacheName[]): Promise<SampleResult> {
+    if (caches.length === 0 || !this.#isCurrent(run)) return 'passed';
+    return this.#options.trySample(run.changes, caches, run.signal);
   }
 
   /** Tries the caches that have failed on monitors which are gone, since those cannot withdraw their failures. */

@@ -46,7 +46,9 @@ const LIMITS: Readonly<Record<string, (situation: Situation) => boolean>> = {
   }) => isPartition(fault) && sourceDate < router.snapshotDate,
   'No monitor that it hears can poll the cache.': ({ edit, source, cache, fault }) => {
     const isApart = (source.group === edit.place) !== (cache.site === edit.place);
-    if (fault === 'everything outside is unreachable') return isApart;
+    // With `pessimistic`, the last failures of a cut-off monitor count everywhere when it returns.
+    if (fault === 'everything outside is unreachable')
+      return isApart || edit.cdn.rules.protocol === 'pessimistic';
     // To a group that has never polled the cache, a 404 looks like an access list.
     return (
       (edit.hasFirewalls || cache.lacks.includes('path')) &&
@@ -54,17 +56,13 @@ const LIMITS: Readonly<Record<string, (situation: Situation) => boolean>> = {
     );
   },
   'A Go monitor knows only its own snapshot.': ({ source }) => source.mode === 'go',
-  'A monitor that has started since a rename does not know the former name.': ({
-    cdn,
-    router,
-    source,
-    sourceDate,
-    edit,
-    cache,
-  }) =>
-    edit.edits.get(cache.name)?.includes('name') === true &&
-    router.snapshotDate < sourceDate &&
-    cdn.monitors.some(({ startedMs }) => startedMs < source.startedMs),
+  'A monitor that has started since a rename knows only the new names, and serves them at once.': (one) => {
+    const { cdn, router, source, sourceDate, edit, cache } = one;
+    if (!edit.edits.get(cache.name)?.includes('name') || router.snapshotDate === sourceDate) return false;
+    return router.snapshotDate < sourceDate
+      ? cdn.monitors.some(({ startedMs }) => startedMs < source.startedMs)
+      : cdn.monitors.some(({ startedMs }) => cdn.clock.nowMs - startedMs < 5 * READ_MS);
+  },
 };
 
 function isClosed(router: Router, { name, lacks, newAddresses }: SimulatedCache): boolean {

@@ -101,6 +101,10 @@ testSeeds(
     367,
     // An owner whose caches all have a closed port cannot confirm its failures.
     149,
+    // CrStates for peers keeps the former name of a cache.
+    1029,
+    // The caches of a dead group outweigh the failed trial of its stand-in.
+    1076,
   ],
 );
 
