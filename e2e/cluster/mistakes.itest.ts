@@ -232,6 +232,7 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
     assert.ok(!(await dates()).includes(held));
     await untilDown(0);
 
+    // One pod gets the settings of a monitor that holds nothing back. The operator would undo that.
     const released = publish('/_astat?');
     const scaleOperator = (replicas: number) => kubectl(`scale deployment --all --replicas=${replicas}`);
     await scaleOperator(0);
@@ -242,8 +243,8 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
     const data = { 'traffic_monitor.cfg': JSON.stringify({ ...cfg, snapshot_shrink_hold_ms: 0 }) };
     await kubectl(`patch configmap tm-one --patch=${JSON.stringify({ data })}`);
     await replace('tm-one-0');
-    await until('all pods to follow', async () => (await dates()).every((date) => date === released));
     await scaleOperator(1);
+    await until('all pods to follow', async () => (await dates()).every((date) => date === released));
     await until('the operator to follow', async () =>
       (await untilReason('one', 'TrafficOpsReachable', 'SnapshotHeldBack')).includes(
         new Date(released * 1000).toISOString(),
