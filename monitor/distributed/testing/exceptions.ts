@@ -57,7 +57,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     reason:
-      'The monitor has missed a snapshot. Others pass on only its statuses, and only in distributed mode.',
+      'The monitor has missed a snapshot. Others pass on no cachegroups, and statuses only in distributed mode.',
     applies: ({ cdn, monitor, reference, heard, cache }) => {
       // A snapshot that is held back cannot bring the status of a cache that it lacks.
       const isOutdated = (one: SimulatedMonitor): boolean =>
