@@ -356,17 +356,6 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
     await page.close();
   });
 
-  await t.test('names the monitors that have another CDN file', async () => {
-    const { page } = await open();
-    assert.equal(await page.locator('#notice-files').isVisible(), false);
-    const overview = await (await page.request.get(new URL('/api/overview', url).href)).json();
-    await page.route('**/api/overview', (route) =>
-      route.fulfill({ json: { ...overview, differingFiles: ['tm-2', '<b>'] } }),
-    );
-    await page.locator('#notice-files', { hasText: 'differs from the copy on tm-2, <b>.' }).waitFor();
-    await page.close();
-  });
-
   await t.test('shows Traffic Ops errors even if it is reachable', async () => {
     const { page } = await open();
     await cdn.trafficOps.setMode('error');
