@@ -50,7 +50,8 @@ export const OPS_KEYS = {
     type: 'listen address',
     rule: LISTEN_RULE,
     as: (value) => listener(value === '' ? ':80' : value),
-    meaning: 'The HTTP listen address. With `httpsListener`, it only redirects.',
+    meaning:
+      'The HTTP listen address. With `httpsListener`, it only redirects, unless `httpsRedirect` is false.',
     inGo: 'an invalid address leaves no server.',
   }),
   httpsListener: parsedString('', '', {
@@ -60,6 +61,10 @@ export const OPS_KEYS = {
     meaning:
       'The HTTPS listen address, which requires `certFile` and `keyFile`. Traffic Routers must trust the certificate.',
     inGo: 'redirects use the whole value, not only its port with the host of the request.',
+  }),
+  httpsRedirect: boolean(true, {
+    meaning: 'If false, `httpListener` keeps serving beside `httpsListener`.',
+    isNew: true,
   }),
   certFile: string('', { type: 'path', meaning: 'Certificate chain.' }),
   keyFile: string('', { type: 'path', meaning: 'Private key.' }),

@@ -137,6 +137,7 @@ export interface OpsSettings {
   readonly httpListener: string;
   /** Empty disables HTTPS. */
   readonly httpsListener: string;
+  readonly httpsRedirect: boolean;
   readonly certFile: string;
   readonly keyFile: string;
 }

@@ -82,10 +82,14 @@ async function opsCfgOfProcess(folder: string): Promise<string | undefined> {
 
 async function readListener(file: string) {
   try {
-    const { httpListener, httpsListener, certFile } = parseOpsSettings(await readText(file), file);
-    const listener = parseListenAddress(httpsListener || httpListener);
+    const { httpListener, httpsListener, httpsRedirect, certFile } = parseOpsSettings(
+      await readText(file),
+      file,
+    );
+    const isHttps = httpsListener !== '' && httpsRedirect;
+    const listener = parseListenAddress(isHttps ? httpsListener : httpListener);
     if (listener.port === 0) throw new Error('port 0 lets the monitor choose any port');
-    return { listener, isHttps: httpsListener !== '', certFile };
+    return { listener, isHttps, certFile };
   } catch (error) {
     const advice =
       (error as NodeJS.ErrnoException).code === 'EACCES'

@@ -149,6 +149,10 @@ describe('HTTPS', () => {
     assert.equal(redirect.headers['location'], `https://127.0.0.1:${secure}/x?y`);
     assert.equal(redirect.headers['x-content-type-options'], 'nosniff');
 
+    await listeners.apply({ ...secured, ops: { ...secured.ops, httpsRedirect: false } });
+    assert.equal((await ask({ port: plain })).text, 'hello');
+    assert.equal((await ask({ port: secure, secure: true, ca })).text, 'hello');
+
     await listeners.apply(settings({ httpListener: ANY }));
     assert.deepEqual(listeners.ports, [plain]);
     assert.equal((await ask({ port: plain })).text, 'hello');

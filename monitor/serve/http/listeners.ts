@@ -57,7 +57,7 @@ export class Listeners {
     if (certificate !== null && secure === before.secure) secure?.server.setSecureContext(certificate);
     this.#secure = secure;
     this.#certificate = certificate;
-    this.#plainHandler = secure === null ? this.#handler : redirectTo(secure.number);
+    this.#plainHandler = secure === null || !ops.httpsRedirect ? this.#handler : redirectTo(secure.number);
     for (const { server } of this.#open()) setReadTimeouts(server, settings.monitor.serveReadTimeoutMs);
     const kept = this.#open();
     const old = [before.plain, before.secure].filter((listener) => listener !== null);
