@@ -41,6 +41,14 @@ describe('a snapshot seed', () => {
     assert.equal((await files.load()).crConfig.stats.date, 100);
   });
 
+  test('replaces newer backup files of another CDN', async (t) => {
+    const { root, paths, files, seed } = await setUp(t);
+    await writeFile(paths.crConfig, crConfigText(101).replace(/("CDN_name": *")/, '$1other-'));
+    await writeFile(paths.monitoring, monitoring);
+    await seed({ crConfig: crConfigText(100), monitoring });
+    assert.deepEqual(await seedBackupFiles(root, files), { kind: 'used', date: 100 });
+  });
+
   for (const [backupDate, outcome] of [
     [99, 'used'],
     [100, 'not needed'],

@@ -49,8 +49,10 @@ export async function seedBackupFiles(
   });
   const date = seed.crConfig.stats.date ?? 0;
   const backup = await backups.load().catch(() => null);
-  if (backup !== null && (backup.crConfig.stats.date ?? 0) >= date) return { kind: 'not needed' };
-  const recent = await backups.loadSince(Date.now() - RECENT_BACKUP_MS);
+  // A volume can outlast its group, and a group of another CDN can then take the name.
+  const isOurs = backup !== null && backup.crConfig.stats.CDN_name === seed.crConfig.stats.CDN_name;
+  if (isOurs && (backup.crConfig.stats.date ?? 0) >= date) return { kind: 'not needed' };
+  const recent = isOurs ? await backups.loadSince(Date.now() - RECENT_BACKUP_MS) : null;
   const isUntried =
     recent !== null && (lostPolls(recent, seed, protocol) ?? pollChanges(recent, seed)) !== null;
   if (isUntried) return { kind: 'not needed' };
