@@ -1,4 +1,6 @@
 import {
+  CONFIG_MAPS,
+  type ConfigMap,
   type KubeObject,
   LEASES,
   type Lease,
@@ -9,10 +11,11 @@ import type { Change, Store } from '../common/kube/store.ts';
 import type { TrafficMonitorGroup } from './api/v1alpha1/trafficmonitorgroup.ts';
 import type { Informers } from './kube/informers.ts';
 import { APPLIED_KINDS, GROUPS, PODS, type PodObject } from './kube/kinds.ts';
-import { FIELD_MANAGER } from './resources/names.ts';
+import { FIELD_MANAGER, GROUP_LIST_LABEL } from './resources/names.ts';
 
 export interface ClusterHandlers {
   readonly onGroup: (change: Change<TrafficMonitorGroup>) => void;
+  readonly onGroupList: () => void;
   readonly onLease: (change: Change<Lease>) => void;
   readonly onPod: (change: Change<PodObject>) => void;
   /** Called for all other objects that the operator applies. */
@@ -29,9 +32,11 @@ const indexers = {
     (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true).map(({ uid }) => uid),
 };
 
-/** The watched objects of the operator's namespace: all groups, and all objects with the operator's label. */
+/** The watched objects of the operator's namespace: all groups, their lists, and all objects with the operator's label. */
 export class ClusterCache {
   readonly groups: Store<TrafficMonitorGroup>;
+  /** The ConfigMaps in which the chart lists the groups of a release. */
+  readonly groupLists: Store<ConfigMap>;
   readonly pods: Store<PodObject>;
   readonly #applied: ReadonlyMap<string, Store<KubeObject>>;
 
@@ -40,6 +45,12 @@ export class ClusterCache {
     const everything = { namespace };
     const ours = { namespace, labelSelector: MANAGED_SELECTOR };
     this.groups = informers.add(GROUPS, { selection: everything, onChange: handlers.onGroup });
+    const lists = { namespace, labelSelector: GROUP_LIST_LABEL };
+    this.groupLists = informers.add(
+      CONFIG_MAPS,
+      { selection: lists, onChange: handlers.onGroupList },
+      'GroupList',
+    );
     this.pods = informers.add(PODS, { selection: ours, onChange: handlers.onPod });
     this.#applied = new Map(
       APPLIED_KINDS.map((kind) => [

@@ -22,7 +22,7 @@ import { decodeLeaseReport } from './reconcile/lease-report.ts';
 import { Liveness } from './reconcile/liveness.ts';
 import { FirstSeen, type OperatorContext } from './reconcile/operator-context.ts';
 import { lastingParts } from './reconcile/site-report.ts';
-import { GROUP_LABEL, isRetired, parseMemberName } from './resources/names.ts';
+import { GROUP_LABEL, GROUP_LIST_ANNOTATION, isRetired, parseMemberName } from './resources/names.ts';
 import { GroupMetrics } from './serve/group-metrics.ts';
 import { OperatorMetrics } from './serve/metrics.ts';
 import { OperatorServer } from './serve/server.ts';
@@ -97,6 +97,7 @@ export class Operator {
     });
     this.#cluster = new ClusterCache(this.#informers, settings.namespace, {
       onGroup: (change) => this.#onGroup(change),
+      onGroupList: () => this.#enqueueAll(),
       onLease: (change) => this.#onLease(change),
       onPod: ({ object }) => this.#enqueueOwner(object, PODS.kind),
       onApplied: (kind, change) => this.#onApplied(kind, change),
@@ -190,6 +191,10 @@ export class Operator {
     if (this.#controllers !== null) return;
     const controllers = new Controllers(this.#contextOf(), this.#metrics, this.#election);
     this.#controllers = controllers;
+    this.#enqueueAll();
+  }
+
+  #enqueueAll(): void {
     for (const group of this.#cluster.groups.values()) this.#enqueue(group.metadata.name, group.spec.cdn);
   }
 
@@ -371,9 +376,13 @@ const electionTiming = (leaseMs: number): ElectionTiming => ({
 const hasSameIntent = (one: Stored<TrafficMonitorGroup>, other: Stored<TrafficMonitorGroup>): boolean =>
   isDeepStrictEqual(intentOf(one), intentOf(other));
 
-const intentOf = ({ spec, metadata }: Stored<TrafficMonitorGroup>): unknown => [
+const intentOf = ({ spec, metadata, status }: Stored<TrafficMonitorGroup>): unknown => [
   spec,
   metadata.deletionTimestamp,
   metadata.finalizers,
+  metadata.labels,
+  metadata.annotations?.[GROUP_LIST_ANNOTATION],
   isRetired({ metadata }),
+  // The disruption budgets depend on it.
+  status?.stall?.change,
 ];

@@ -3,7 +3,13 @@ import { Check, Decode } from 'typebox/value';
 import { LISTEN_RULE, listenAddress, parseListenAddress } from '../common/listen-address.ts';
 import { MAX_RESPONSE_BYTES } from '../common/traffic-ops/response-body.ts';
 import { splitUrl } from '../common/url-credentials.ts';
-import type { GroupPlan, ServiceParameters, TrafficOpsAccess } from './resources/group-plan.ts';
+import type {
+  GroupPlan,
+  HttpsParameters,
+  ServiceParameters,
+  TrafficOpsAccess,
+  VolumeParameters,
+} from './resources/group-plan.ts';
 import { dnsLabel } from './resources/names.ts';
 
 // In these schemas, `description` completes the error message: "it has to be …", or "it names …" if required.
@@ -74,6 +80,16 @@ export const VARIABLES = {
   SNAPSHOT_SHRINK_HOLD_SECONDS: seconds('300', 0, 999_999),
   TRAFFIC_OPS_MAX_MEBIBYTES: text('128', 'a whole number from 1 to 9999', '^[1-9]\\d{0,3}$'),
   ROUTER_SERVICE: service,
+  ROUTER_HTTPS: json<HttpsParameters | null>(
+    'null',
+    'a JSON object with secretName, and optionally nodePort',
+    Type.Union([Type.Object({ secretName: Type.String({ minLength: 1 }) }), Type.Null()]),
+  ),
+  MONITOR_VOLUME: json<VolumeParameters | null>(
+    'null',
+    'a JSON object with size, and optionally storageClassName',
+    Type.Union([Type.Object({ size: Type.String({ minLength: 1 }) }), Type.Null()]),
+  ),
   SITE_NAME: Type.Decode(text(''), (value) => value.trim() || null),
   SITE_TLS_SECRET: optional,
   SITE_FAILOVER_SECONDS: seconds('15', 0, 3600),
@@ -108,6 +124,7 @@ export function readSettings(environment: Environment) {
   const read = <Name extends keyof Variables>(name: Name) => readVariable(environment, name);
   const cdn = read('CDN');
   const routerService = read('ROUTER_SERVICE');
+  const [https, volume] = [read('ROUTER_HTTPS'), read('MONITOR_VOLUME')];
   const maxBytes = Number(read('TRAFFIC_OPS_MAX_MEBIBYTES')) * 2 ** 20;
   return {
     namespace: read('NAMESPACE'),
@@ -139,6 +156,8 @@ export function readSettings(environment: Environment) {
     // The default is left out: a new key in the config of monitors would replace all pods.
     ...(maxBytes === MAX_RESPONSE_BYTES ? {} : { trafficOpsMaxBytes: maxBytes }),
     routerService: routerService === null ? null : { type: 'ClusterIP' as const, ...routerService },
+    ...(https && { https }),
+    ...(volume && { volume }),
     site: readSite(environment),
     networkPolicy: read('NETWORK_POLICY'),
     networkPolicySources: read('NETWORK_POLICY_SOURCES'),

@@ -82,6 +82,7 @@ export class CdnFileRun {
     // A bad file is a refused snapshot, not an outage.
     state.reachable = true;
     state.lastError = problem;
+    state.isFileMissing = 'problem' in version;
     state.loginError = null;
     state.observe(null, this.#clock.now());
   }

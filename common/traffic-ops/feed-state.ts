@@ -45,6 +45,8 @@ export interface TrafficOpsStatus {
   readonly rejected?: RejectedSnapshot;
   /** True if `lastError` is about that snapshot, and not about a later request that failed. */
   readonly isRejecting?: boolean;
+  /** True if the CDN file does not exist or cannot be read. */
+  readonly isFileMissing?: boolean;
 }
 
 /** The state that survives a configuration change. */
@@ -58,6 +60,7 @@ export class FeedState {
   pause = new AbortController();
   /** The last valid text of the CDN file, by which a file that breaks off is recognized. */
   validFileText = '';
+  isFileMissing = false;
   /** This monitor's CDN according to Traffic Ops. */
   confirmedCdn: CdnName | undefined;
   /** The logged-in client, if any. It may still use the previous credentials. */
@@ -144,6 +147,7 @@ export class FeedState {
       acceptedAt: this.accepted?.acceptedAt ?? null,
       remoteAddress: this.remoteAddress,
       heldBackCaches: this.shrinkGuard.lost,
+      ...(this.isFileMissing && { isFileMissing: true }),
       ...(rejected && { rejected, isRejecting }),
     };
   }

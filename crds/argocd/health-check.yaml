@@ -14,7 +14,7 @@ data:
       return { status = "Progressing", message = "the operator has not reported on this version of the group yet" }
     end
     local health = "Degraded"
-    if isTrue("Reconciling") then
+    if isTrue("Reconciling") and not (status.retired and isTrue("Stalled")) then
       health = "Progressing"
     elseif isTrue("Ready") then
       health = obj.spec.paused and "Suspended" or "Healthy"

@@ -202,6 +202,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
       'REASON',
       'AGE',
       'UP-TO-DATE',
+      'SOURCE',
     ]);
     const cells = row.trim().split(/\s+/);
     assert.deepEqual(cells.toSpliced(-2, 1), [

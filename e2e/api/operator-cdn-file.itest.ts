@@ -25,7 +25,7 @@ describeOnGround('the operator with a CDN file', (at) => {
   });
 
   test('a missing ConfigMap is named', async () => {
-    const message = await at().ground.untilReason('emea', 'TrafficOpsReachable', 'SnapshotRefused');
+    const message = await at().ground.untilReason('emea', 'TrafficOpsReachable', 'SourceMissing');
     assert.match(message, /^ConfigMap \S+\/caches: it does not exist; create it with the key cdn\.yaml/);
   });
 

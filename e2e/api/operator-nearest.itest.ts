@@ -51,7 +51,7 @@ describeOnGround(
         );
         assert.match(
           await plane.kubectl('get', 'tmg', name, '-n', ground.namespace, '-o', 'wide'),
-          /FARTHEST-KM\n.* \d+\n/,
+          /FARTHEST-KM +SOURCE\n.* \d+ +Answers\n/,
         );
         const isNearer = (one: string) =>
           Object.values(locations).some((other) => km(other, one) < km(location, one));

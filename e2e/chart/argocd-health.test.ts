@@ -35,7 +35,7 @@ function groupWith(changes: Partial<ConditionFacts>, generation = 1): object {
   return {
     metadata: { generation },
     spec: { paused: facts.paused },
-    status: { observedGeneration: 1, conditions },
+    status: { observedGeneration: 1, retired: facts.leaving, conditions },
   };
 }
 
@@ -48,6 +48,12 @@ const cases: readonly (readonly [what: string, group: object, health: RegExp])[]
   ['that rolls out', groupWith({ rollingOut: true }), /^Progressing: its pods are being replaced/],
   ['that is paused', groupWith({ paused: true }), /^Suspended: /],
   ['with a wrong image', groupWith({ rollingOut: true, members: [typo] }), /^Degraded: .*tm:typo/],
+  ['whose operator is being replaced', groupWith({ awaitsRelease: true, members: [typo] }), /^Progressing: /],
+  [
+    'that is retired and stalled',
+    groupWith({ awaitsRelease: true, leaving: true, members: [typo] }),
+    /^Degraded: /,
+  ],
   ['with a dead monitor', groupWith({ members: [member('tm-a-0', { live: false })] }), /^Degraded: no Lease/],
 ];
 

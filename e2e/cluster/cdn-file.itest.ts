@@ -162,6 +162,18 @@ cachegroups:
       assert.doesNotMatch(await kubectl(`logs ${pod}`), /Traffic Ops/);
   });
 
+  test('a mistyped ConfigMap fails the release, and the list of groups shows it', async () => {
+    const upgrade = ['upgrade', 'my-cdn', chartFolder, '--namespace=cdn', '--reuse-values'];
+    await assert.rejects(
+      cluster.helm.run(upgrade, { cdnFile: { content: '', existingConfigMap: 'cnd' } }),
+      /SourceMissing: ConfigMap cdn\/cnd: it does not exist/,
+    );
+    assert.match(await kubectl('get tmg uk'), /SourceMissing$/m);
+    assert.doesNotMatch(await kubectl('get tmg --output=jsonpath={..message}'), /Traffic Ops/);
+    await release(cdnFile());
+    await untilHealth(200, 200, 200, 503);
+  });
+
   test('the release can move to Traffic Ops, and back', async (t) => {
     const cdn = await SimulatedCdn.start({
       address: cluster.hostAddress,

@@ -1,28 +1,16 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { ask } from '../../monitor/testing/asking.ts';
-import type { PublishedState } from '../../monitor/testing/monitor-child.ts';
-import type { TrafficMonitorGroup } from '../../operator/api/v1alpha1/trafficmonitorgroup.ts';
+import { CFG_ANNOTATIONS } from '../../operator/resources/pod-template.ts';
 import type { Behaviour } from '../../sim/simulated-cache.ts';
-import { chartFolder, type Values } from '../chart/helm.ts';
 import { skipIfExternal } from './found/settings.ts';
-import { imageValues } from './image-name.ts';
 import { whyNoCluster } from './requirements.ts';
-import { raisePriority } from './testing/cpu-scheduling.ts';
-import { GuardedCdn } from './testing/guarded-cdn.ts';
-import { LocalCluster } from './testing/local-cluster.ts';
+import type { GuardedCdn } from './testing/guarded-cdn.ts';
+import { guardedRelease, NO_IMAGE, REFUSED } from './testing/guarded-release.ts';
+import type { LocalCluster } from './testing/local-cluster.ts';
 
 const title = 'mistakes in a release, with the real Helm:';
 const skip = skipIfExternal(title) || (whyNoCluster() ?? false);
-
-/** The caches refuse the pods of the third node. */
-const REFUSED_PREFIX = '198.18.131.';
-const onNode = (number: number): Values => ({
-  podTemplate: { spec: { nodeSelector: { 'kubernetes.io/hostname': `node-${number}` } } },
-});
-const REFUSED = onNode(3);
-const NO_IMAGE = { image: 'localhost/missing:1' };
-const LIMIT_MS = 180_000;
 
 describe(title, { skip, timeout: 3_000_000 }, () => {
   let cluster: LocalCluster;
@@ -30,53 +18,9 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
   let service: string;
   let isUnfinished = false;
 
-  const kubectl = (line: string): Promise<string> => cluster.kubectl(...line.split(' '), '--namespace=cdn');
-  const until = (what: string, check: () => Promise<boolean>) => cluster.until(what, check, LIMIT_MS);
-  const monitors = (field: string) =>
-    kubectl(`get pods --selector=app.kubernetes.io/component=monitor --output=jsonpath={.items[*].${field}}`);
-  const groups = () => kubectl('get tmg --output=jsonpath={.items[*].metadata.name}');
-  const groupOf = async (name: string): Promise<TrafficMonitorGroup> =>
-    JSON.parse(await kubectl(`get tmg ${name} --output=json`));
-  const serviceAddress = () =>
-    kubectl('get service traffic-monitor-my-cdn --output=jsonpath={.spec.clusterIP}');
-  const releaseStatus = async (): Promise<string> =>
-    JSON.parse(await cluster.helm.run(['status', 'tm', '--namespace=cdn', '--output=json'])).info.status;
-
-  function upgrade(specs: Values, more: Values = {}, ...args: readonly string[]): Promise<string> {
-    return cluster.helm.run(['upgrade', '--install', 'tm', chartFolder, '--namespace=cdn', ...args], {
-      cdn: 'my-cdn',
-      trafficOps: { url: guarded.cdn.trafficOps.url, existingSecret: 'right' },
-      image: { ...imageValues(cluster.image.name), pullPolicy: cluster.image.pullPolicy },
-      operator: { replicas: 1 },
-      wait: { enabled: true },
-      groupDefaults: { strategy: 'buckets', ...onNode(2) },
-      groups: specs,
-      ...more,
-    });
-  }
-
-  /** Waits until a condition has this reason, and returns its message. */
-  async function untilReason(group: string, type: string, reason: string): Promise<string> {
-    const condition = async () => (await groupOf(group)).status?.conditions?.find((one) => one.type === type);
-    await until(`${type} of ${group} to be ${reason}`, async () => (await condition())?.reason === reason);
-    return (await condition())?.message ?? '';
-  }
-
-  async function downAt(host: string, port: number): Promise<string[]> {
-    const { text } = await ask({ host, port, path: '/publish/CrStates', timeoutMs: 10_000 });
-    const caches: Record<string, PublishedState> = JSON.parse(text).caches;
-    return Object.keys(caches).filter((name) => !caches[name]?.isAvailable);
-  }
-
-  /** The first cache is dead all the time, so no old monitor reaches it either. */
-  const cacheAt = (index: number) => guarded.cdn.world.caches[index]?.name ?? assert.fail();
-  const untilDown = (...indexes: readonly number[]): Promise<void> => {
-    const expected = indexes.map(cacheAt).sort().join();
-    return until(
-      `only ${expected} to be down`,
-      async () => (await downAt(service, 80)).sort().join() === expected,
-    );
-  };
+  const release = guardedRelease();
+  const { kubectl, until, monitors, groups, groupOf, serviceAddress, releaseStatus } = release;
+  const { upgrade, untilReason, untilDown, cacheAt } = release;
 
   /** Afterwards routers have the same address and the right verdicts, and a new status arrives. */
   const step = (what: string, work: () => Promise<void>): void =>
@@ -98,24 +42,14 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
     });
 
   before(async () => {
-    cluster = await LocalCluster.open();
-    raisePriority();
-    guarded = await GuardedCdn.start(cluster.hostAddress, REFUSED_PREFIX);
+    ({ cluster, guarded } = await release.open());
+    // The first cache is dead all the time, so no old monitor reaches it either.
     await guarded.cdn.farm.update(cacheAt(0), { httpStatus: 500 });
-    await cluster.createNamespace();
-    const { username, password } = guarded.cdn.trafficOps;
-    for (const [name, word] of Object.entries({ right: password, wrong: 'mistyped' }))
-      await kubectl(
-        `create secret generic ${name} --from-literal=username=${username} --from-literal=password=${word}`,
-      );
     await upgrade({ one: {} });
     service = await serviceAddress();
   });
 
-  after(async () => {
-    await guarded?.close();
-    await cluster?.close();
-  });
+  after(release.close);
 
   step('a move to nodes that the caches refuse stalls', async () => {
     await assert.rejects(
@@ -232,18 +166,21 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
     assert.ok(!(await dates()).includes(held));
     await untilDown(0);
 
-    // One pod gets the settings of a monitor that holds nothing back. The operator would undo that.
+    // One pod gets the settings of a monitor that holds nothing back, while no operator could replace it.
     const released = publish('/_astat?');
-    const scaleOperator = (replicas: number) => kubectl(`scale deployment --all --replicas=${replicas}`);
-    await scaleOperator(0);
-    await until('the operator to stop', async () => !(await kubectl('get pods')).includes('operator'));
-    const cfg = JSON.parse(
-      await kubectl('get configmap tm-one --output=jsonpath={.data.traffic_monitor\\.cfg}'),
-    );
-    const data = { 'traffic_monitor.cfg': JSON.stringify({ ...cfg, snapshot_shrink_hold_ms: 0 }) };
-    await kubectl(`patch configmap tm-one --patch=${JSON.stringify({ data })}`);
-    await replace('tm-one-0');
-    await scaleOperator(1);
+    await release.withoutOperator(async () => {
+      const cfg = await kubectl('get configmap tm-one --output=jsonpath={.data.traffic_monitor\\.cfg}');
+      const setCfg = (text: string) => {
+        const metadata = { annotations: { [CFG_ANNOTATIONS['traffic_monitor.cfg']]: text } };
+        const patch = JSON.stringify({ spec: { template: { metadata } } });
+        return cluster.kubectl('patch', 'statefulset/tm-one', '--namespace=cdn', '--patch', patch);
+      };
+      const revision = await kubectl('get statefulset tm-one --output=jsonpath={.status.updateRevision}');
+      await setCfg(JSON.stringify({ ...JSON.parse(cfg), snapshot_shrink_hold_ms: 0 }));
+      await replace('tm-one-0');
+      await setCfg(`${cfg.trimEnd()}\n`);
+      await kubectl(`label pod tm-one-0 controller-revision-hash=${revision} --overwrite`);
+    });
     await until('all pods to follow', async () => (await dates()).every((date) => date === released));
     await until('the operator to follow', async () =>
       (await untilReason('one', 'TrafficOpsReachable', 'SnapshotHeldBack')).includes(
@@ -305,8 +242,12 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
     assert.equal(await monitors('metadata.uid'), three);
   });
 
-  step('the only monitor is replaced, but Helm fails with the cause and rolls back', async () => {
-    const failing = upgrade({ three: { replicas: 1, ...REFUSED } }, {}, '--rollback-on-failure');
+  step('the only monitor returns from the last good template if it reaches no cache', async () => {
+    const failing = upgrade({ three: { replicas: 1, ...REFUSED } });
     await assert.rejects(failing, /ReachesLess: .*tm-three-0 cannot poll 12 caches/);
+    await untilDown(0);
+    await untilReason('three', 'Stalled', 'ReachesLess');
+    await cluster.helm.run(['rollback', 'tm', '--namespace=cdn']);
+    await untilReason('three', 'Ready', 'UpToDate');
   });
 });

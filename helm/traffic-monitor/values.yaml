@@ -120,6 +120,45 @@ routerService:
   type: ClusterIP
   # -- Service annotations.
   annotations: {}
+  # -- A fixed address in the cluster's Service range. An existing Service accepts only its current one.
+  clusterIP: ""
+  https:
+    # -- Secret with `tls.crt` and `tls.key`; adds HTTPS on port 443. Renewals restart no pod.
+    tlsSecret: ""
+    # -- Node port for HTTPS. Default: chosen by Kubernetes.
+    nodePort: null
+
+persistence:
+  # -- Give each monitor a volume for its history and backups (docs/production.md). Changes roll the monitors.
+  enabled: false
+  # -- Size of new claims.
+  size: 1Gi
+  # -- Class of new claims. Default: the cluster's; `-` sets none.
+  storageClass: ""
+
+webUi:
+  # -- Host name for the Ingress or HTTPRoute. The web UI has no login of its own (docs/production.md).
+  host: ""
+  # -- Annotations of the Service behind them, e.g. for session affinity.
+  serviceAnnotations: {}
+  ingress:
+    # -- Create an Ingress for the web UI's routes only.
+    enabled: false
+    # -- Default: the cluster's.
+    className: ""
+    # -- Secret with the host's certificate. Default: the controller's certificate.
+    tlsSecret: ""
+    # -- Annotations, e.g. for a login.
+    annotations: {}
+  httpRoute:
+    # -- Create an HTTPRoute for the same routes. Needs the Gateway API.
+    enabled: false
+    # -- The Gateway's HTTPS listener, which has the certificate.
+    parentRefs: []
+    # -- Filters for every rule, e.g. for a login.
+    filters: []
+    # -- Annotations.
+    annotations: {}
 
 site:
   # -- Shares the CDN with other clusters (docs/sites.md): the cachegroup where this one is. Changes roll the monitors.

@@ -38,8 +38,12 @@ export class Informers {
     this.#options = options;
   }
 
-  /** Adds a kind to watch, and returns the store of its objects. Call it before `start`. */
-  add<T extends KubeObject>(resource: ResourceKind<T>, watched: Watched<T>): Store<T> {
+  /**
+   * Adds a kind to watch, and returns the store of its objects. Call it before `start`.
+   *
+   * @param kind its name in gauges, which must be unique
+   */
+  add<T extends KubeObject>(resource: ResourceKind<T>, watched: Watched<T>, kind = resource.kind): Store<T> {
     const { api, log, observer } = this.#options;
     const reflector = new Reflector<T>({
       api,
@@ -49,7 +53,7 @@ export class Informers {
       ...watched,
       ...(observer === undefined ? {} : { observer }),
     });
-    this.#all.push({ kind: resource.kind, reflector, size: () => reflector.store.size });
+    this.#all.push({ kind, reflector, size: () => reflector.store.size });
     return reflector.store;
   }
 

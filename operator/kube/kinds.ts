@@ -45,7 +45,11 @@ export const PODS: ResourceKind<PodObject> = {
 
 /** The fields of a pod that the operator reads. */
 export interface PodObject extends KubeObject {
-  readonly spec?: { readonly nodeName?: string; readonly serviceAccountName?: string };
+  readonly spec?: {
+    readonly nodeName?: string;
+    readonly serviceAccountName?: string;
+    readonly volumes?: readonly { readonly name: string; readonly persistentVolumeClaim?: object }[];
+  };
   readonly status?: {
     readonly podIP?: string;
     readonly phase?: string;

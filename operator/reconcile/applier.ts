@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import type { KubeApi, Named } from '../../common/kube/api.ts';
 import { isDryRunUnsupported, isInvalid, isNotFound } from '../../common/kube/api-error.ts';
 import {
@@ -12,7 +11,7 @@ import type { Store } from '../../common/kube/store.ts';
 import { messageOf } from '../../common/log.ts';
 import { controllerOf, findAppliedKind } from '../kube/kinds.ts';
 import { isApplied } from '../resources/applied.ts';
-import { FIELD_MANAGER } from '../resources/names.ts';
+import { FIELD_MANAGER, shortHash } from '../resources/names.ts';
 import { TerminalError } from './controller.ts';
 import { asLeftover } from './leftovers.ts';
 
@@ -91,7 +90,7 @@ export class Applier {
   #compare(manifest: KubeObject): Comparison {
     const kind = findAppliedKind(manifest);
     const labelled = withLabels(manifest, this.#options.labels ?? {});
-    const hash = this.#hashes.get(manifest) ?? hashOf(labelled);
+    const hash = this.#hashes.get(manifest) ?? shortHash(labelled);
     this.#hashes.set(manifest, hash);
     const desired = withHash(labelled, hash);
     const id = idOf(desired);
@@ -154,7 +153,7 @@ export class Applier {
       // The operator never recreates a Service by itself: routers would lose its address.
       if (kind.kind === 'Service' && isInvalid(error) && /may not change once set/.test(messageOf(error))) {
         throw new TerminalError(
-          `${messageOf(error)}; the Service stays as it is: undo the change, or delete the Service, and the operator creates it again with another address`,
+          `${messageOf(error)}; the Service stays as it is: undo the change, or delete the Service, and the operator creates it again; routers get no answer until they use its new address`,
         );
       }
       const isStuck =
@@ -182,9 +181,6 @@ export class Applier {
     return { ...desired, metadata: { ...desired.metadata, resourceVersion } };
   }
 }
-
-const hashOf = (manifest: KubeObject): string =>
-  createHash('sha256').update(JSON.stringify(manifest)).digest('hex').slice(0, 16);
 
 function withLabels(manifest: KubeObject, labels: Readonly<Record<string, string>>): KubeObject {
   if (Object.keys(labels).length === 0) return manifest;
@@ -228,9 +224,7 @@ const specOf = (object: KubeObject): Spec => (object as { spec?: Spec }).spec ??
 
 /** Returns true if `desired` changes an immutable field. */
 function changedImmutableFields(live: KubeObject, desired: KubeObject): boolean {
-  return IMMUTABLE.some(
-    (field) => field in specOf(desired) && !isApplied(specOf(desired)[field], specOf(live)[field]),
-  );
+  return IMMUTABLE.some((field) => !isApplied(specOf(desired)[field], specOf(live)[field]));
 }
 
 /**

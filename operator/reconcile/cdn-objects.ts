@@ -20,6 +20,7 @@ import {
   snapshotConfigMaps,
 } from '../resources/snapshot-config-maps.ts';
 import { CONFLICT_MS, runSteps, TerminalError } from './controller.ts';
+import { isIndispensable, unprovenPods } from './disruptions.ts';
 import { cdnKey, type OperatorContext } from './operator-context.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods, type StatefulSetFacts } from './running-pods.ts';
@@ -56,14 +57,16 @@ export async function keepCdnObjects(
   const parameters = settings.routerService;
   const forSites = settings.site?.service ?? null;
   const single = groups.filter(
-    (group) => group.plan.podDisruptionBudget && replicasOf(group, context.cluster) === 1,
+    (group) =>
+      group.plan.podDisruptionBudget && replicasOf(group, context.cluster) === 1 && !isIndispensable(group),
   );
+  const leftOut = single.flatMap((group) => unprovenPods(group, runningPods(context.cluster, group.plan)));
   const remove = (unwanted: Unwanted) => removeUnwanted(context, cdn, unwanted, signal);
   const keepCopy = async (snapshot: GzippedSnapshot): Promise<void> => {
     const pieces = piecesOf(snapshot, common);
     if (pieces === null)
       throw new TerminalError(
-        `the compressed snapshot of CDN ${cdn} does not fit into ${SNAPSHOT_PIECES} ConfigMaps: monitors cannot start while Traffic Ops is down`,
+        `the compressed snapshot of CDN ${cdn} does not fit into ${SNAPSHOT_PIECES} ConfigMaps: monitors cannot start while its source is unavailable`,
       );
     for (const piece of pieces) await applier.apply(piece, signal);
     // Pieces of an older, larger snapshot have to go: together with the new ones they cannot be read.
@@ -76,7 +79,7 @@ export async function keepCdnObjects(
     () =>
       parameters === null
         ? remove({ kind: SERVICES, name: routerServiceName(cdn), why: 'it is no longer needed' })
-        : applier.apply(routerService({ ...common, parameters }), signal),
+        : applier.apply(routerService({ ...common, parameters }, settings.https), signal),
     () =>
       forSites === null
         ? remove({ kind: SERVICES, name: siteServiceName(cdn), why: 'it is no longer needed' })
@@ -89,7 +92,7 @@ export async function keepCdnObjects(
             why: 'no group has one monitor',
           })
         : applier.apply(
-            singleMonitorsBudget({ ...common, groups: single.map(({ plan }) => plan.name) }),
+            singleMonitorsBudget({ ...common, leftOut, groups: single.map(({ plan }) => plan.name) }),
             signal,
           ),
     async () => (gzipped === null ? undefined : keepCopy(gzipped)),

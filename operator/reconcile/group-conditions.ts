@@ -51,6 +51,8 @@ export interface ConditionFacts extends RolloutFacts {
 export interface TrafficOpsFacts {
   /** True if a CDN file replaces Traffic Ops. `url` then names its ConfigMap, and so does `problem`. */
   readonly isFile?: boolean;
+  /** True if that ConfigMap or its key does not exist. */
+  readonly isMissing?: boolean;
   readonly url: string;
   /** Null until this operator's first attempt has ended. */
   readonly reachable: boolean | null;
@@ -158,6 +160,8 @@ function degraded(facts: ConditionFacts): Finding {
     const cause = `no monitor can start: the operator has no snapshot of the CDN from ${url}: ${problem}`;
     return finding('True', 'NoSnapshot', `${cause}; check spec.cdn, the URL and Secret ${facts.secret}`);
   }
+  const source = trafficOpsReachable(facts);
+  if (source.reason === 'SourceMissing') return finding('True', 'SourceMissing', source.message);
   const down = silent.filter(({ starting, blocker }) => !starting || blocker !== null);
   if (inactive && silent.length < members.length) {
     return finding(
@@ -190,25 +194,31 @@ function degraded(facts: ConditionFacts): Finding {
 }
 
 function trafficOpsReachable(facts: ConditionFacts): Finding {
-  const { trafficOps, lastTrafficOpsCondition, secret } = facts;
-  const { url, reachable, problem, acceptedAt, isHeldBack, isFile } = trafficOps;
+  const { trafficOps, lastTrafficOpsCondition: last, secret } = facts;
+  const { url, reachable, problem, acceptedAt, isHeldBack, isFile, isMissing } = trafficOps;
   const kept = acceptedAt === null ? 'there is no snapshot yet' : `using the snapshot of ${acceptedAt}`;
-  // A new leader repeats what the last one reported until it knows more.
-  if (reachable === null)
-    return (
-      lastTrafficOpsCondition ?? finding('Unknown', 'NotHeardYet', `${url} has not answered yet; ${kept}`)
+  if (reachable === null) {
+    // A new leader repeats what the last one reported until it knows more, unless it has been given another source.
+    const isStale = last?.reason === 'SourceMissing' && !last.message.startsWith(`${url}:`);
+    if (last !== null && !isStale) return last;
+    return finding(
+      'Unknown',
+      'NotHeardYet',
+      `${url} has not ${isFile ? 'been read' : 'answered'} yet; ${kept}`,
     );
+  }
   if (!reachable) return finding('False', 'Unreachable', `${url} cannot be used: ${problem}; ${kept}`);
+  if (isMissing) return finding('False', 'SourceMissing', `${problem}, or name another ConfigMap; ${kept}`);
+  const works = `${url} ${isFile ? 'is valid' : 'answers'}`;
   const failing = accessProblems(facts);
   if (problem === null && failing !== null) {
     return finding(
       'False',
       'AccessProblem',
-      `${url} answers, but not everyone can use it: ${failing}; ${kept}; check Secret ${secret} and the network`,
+      `${works}, but not everyone can use it: ${failing}; ${kept}; check ${isFile ? 'their logs' : `Secret ${secret} and the network`}`,
     );
   }
-  if (problem === null)
-    return finding('True', 'Answers', `${url} ${isFile ? 'is valid' : 'answers'}; ${kept}`);
+  if (problem === null) return finding('True', 'Answers', `${works}; ${kept}`);
   const message = `${isFile ? '' : `${url} answers, but `}${problem}; ${kept}`;
   return isHeldBack
     ? finding('False', 'SnapshotHeldBack', message)
@@ -258,7 +268,7 @@ function coverageComplete(facts: ConditionFacts): Finding {
   const ignored =
     foreign.length === 0
       ? ''
-      : `; cacheGroups and exclude do not apply to cachegroups of other sites: ${listCachegroups(foreign)}; the parameter ${CACHEGROUPS_PREFIX}${own} in Traffic Ops pins cachegroups to this site`;
+      : `; cacheGroups and exclude do not apply to cachegroups of other sites: ${listCachegroups(foreign)}; the parameter ${CACHEGROUPS_PREFIX}${own} in ${trafficOps.isFile ? 'the CDN file' : 'Traffic Ops'} pins cachegroups to this site`;
   return finding('True', 'AllAssigned', `${assigned}${ignored}`);
 }
 

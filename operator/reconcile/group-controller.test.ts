@@ -58,7 +58,11 @@ async function deletingGroups(t: TestContext, names: readonly string[], deleted:
       ?.set(server.objects.put(collectionPath(kind, NAMESPACE), object) as Stored<KubeObject>);
   }
   const settings = readSettings({ NAMESPACE, POD_NAME: 'operator-0', MONITOR_IMAGE: 'tm:1' });
-  const cluster = { groups, storeOf: (kind: string) => stores.get(kind) ?? new Store() };
+  const cluster = {
+    groups,
+    groupLists: new Store(),
+    storeOf: (kind: string) => stores.get(kind) ?? new Store(),
+  };
   const cdns = { viewOf: () => ({ plan: null }), documents: { of: () => null } };
   const [statusQueue, groupQueue] = [new WorkQueue(), new WorkQueue()];
   t.after(() => statusQueue.stop());
@@ -69,6 +73,7 @@ async function deletingGroups(t: TestContext, names: readonly string[], deleted:
       cluster,
       statusQueue,
       groupQueue,
+      nowMs: () => 0,
       namespaceDeletion: { isDeleting: false },
     } as unknown as OperatorContext,
     cdns as unknown as CdnController,

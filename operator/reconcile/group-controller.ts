@@ -1,37 +1,33 @@
-import { ApiError, isConflict, isForbidden, isNotFound } from '../../common/kube/api-error.ts';
-import { type KubeObject, keyOf, LEASES, type Stored } from '../../common/kube/objects.ts';
+import { isConflict, isNotFound } from '../../common/kube/api-error.ts';
+import { CONFIG_MAPS, type KubeObject, keyOf, LEASES, type Stored } from '../../common/kube/objects.ts';
 import { messageOf } from '../../common/log.ts';
-import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
-import { APPLIED_KINDS, GROUPS, PODS, type PodObject } from '../kube/kinds.ts';
-import type { GroupPlan } from '../resources/group-plan.ts';
+import type { Stall, TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
+import { APPLIED_KINDS, GROUPS } from '../kube/kinds.ts';
 import { groupManifests } from '../resources/manifests.ts';
-import { FIELD_MANAGER, memberName, RETIRED_ANNOTATION } from '../resources/names.ts';
+import {
+  FIELD_MANAGER,
+  GROUP_LIST_LABEL,
+  isRetired,
+  RETIRED_ANNOTATION,
+  rolloutRecordName,
+} from '../resources/names.ts';
 import type { CdnController, CdnView } from './cdn-controller.ts';
 import { keepSharedObjects } from './cdn-objects.ts';
-import {
-  CONFLICT_MS,
-  EvictionRefusedError,
-  type Outcome,
-  runSteps,
-  TerminalError,
-  WaitError,
-} from './controller.ts';
+import { CONFLICT_MS, type Outcome, runSteps, TerminalError, WaitError } from './controller.ts';
+import { isIndispensable, unprovenPods } from './disruptions.ts';
 import { FINALIZER, setFinalizer, unsetFinalizer } from './finalizer.ts';
 import { mayRemove, outlivesSuccessors } from './group-removal.ts';
 import { findLeftover, refuseLeaseOfFormerPod } from './leftovers.ts';
-import { listGroups, type OperatorContext, queueStatusUpdate } from './operator-context.ts';
-import { type OtherGroup, PodReplacement, type RunningGroup } from './pod-replacement.ts';
+import { groupOf, listGroups, type OperatorContext, queueStatusUpdate } from './operator-context.ts';
 import { ReachChecks } from './reach-checks.ts';
-import type { Gap } from './reach-gaps.ts';
-import { type ResolvedGroup, resolveGroup, specVersion } from './resolve-group.ts';
-import { hasStaleToken, monitorsNow, runningPods, surplusWaitsFor } from './running-pods.ts';
-import { allowedAccess, checkSecretAllows, oldOpsCfg } from './traffic-ops-access.ts';
+import { isDropped } from './release-lists.ts';
+import { type ResolvedGroup, specVersion } from './resolve-group.ts';
+import { Rollouts, UnseenWrite } from './rollouts.ts';
+import { monitorsNow, runningPods } from './running-pods.ts';
+import { allowedAccess, checkSecretAllows, filesInUse } from './traffic-ops-access.ts';
 
 /** The interval for checking a waiting group. Each of its changes triggers a check too. */
 const WAIT_MS = 2000;
-
-/** An aborted eviction can use up the disruption budget for two minutes, so a slow API server gets time. */
-const EVICTION_TIMEOUT_MS = 8000;
 
 /** A status update waits this long for more changes. */
 const STATUS_BATCH_MS = 300;
@@ -44,10 +40,8 @@ export interface ApplyResult {
   readonly error: string | null;
   /** What the changes are waiting for, or null. */
   readonly wait: WaitError | null;
+  readonly stall: Stall | null;
 }
-
-/** The cache does not have the StatefulSet that was just written. */
-class UnseenWrite extends Error {}
 
 /** Returns true if a step only has to be repeated when the watch has reported a newer version. */
 const isBehind = (error: unknown): boolean => isConflict(error) || error instanceof UnseenWrite;
@@ -59,7 +53,7 @@ const isBehind = (error: unknown): boolean => isConflict(error) || error instanc
 export class GroupController {
   readonly #context: OperatorContext;
   readonly #cdns: CdnController;
-  readonly #replacement = new PodReplacement();
+  readonly #rollouts: Rollouts;
   readonly #reach: ReachChecks;
   readonly #results = new Map<string, ApplyResult>();
 
@@ -67,6 +61,7 @@ export class GroupController {
     this.#context = context;
     this.#cdns = cdns;
     this.#reach = new ReachChecks(context);
+    this.#rollouts = new Rollouts(context, cdns, this.#reach);
   }
 
   /** Returns null until the cache shows the objects for the current spec of the group, or they have failed. */
@@ -76,7 +71,7 @@ export class GroupController {
   }
 
   async reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    const { cluster, settings, statusQueue, namespaceDeletion } = this.#context;
+    const { cluster, statusQueue, namespaceDeletion } = this.#context;
     if (namespaceDeletion.isDeleting) return {};
     const resource = cluster.groups.get(key);
     if (resource === undefined) {
@@ -85,14 +80,15 @@ export class GroupController {
       statusQueue.add(key);
       return {};
     }
-    const group = resolveGroup(resource, settings);
+    const group = groupOf(this.#context, resource);
     const view = this.#cdns.viewOf(group.plan.cdn);
     if (view === null) return {};
+    if (group.state !== 'leaving' || group.isForced) this.#reach.endRemoval(group);
     const removal =
       group.state === 'leaving' &&
       mayRemove({ context: this.#context, cdns: this.#cdns, reach: this.#reach }, group, view);
     if (removal === true) return this.#write(group, signal, () => this.#remove(resource, group, signal));
-    if (this.#lacksSuccessors(group))
+    if (isRetired(resource) && this.#lacksSuccessors(group))
       return this.#write(group, signal, () => this.#reinstate(resource, signal));
     const isLeftAlone = group.state === 'paused' || group.isForegroundDeleted;
     const failures = isLeftAlone
@@ -112,9 +108,9 @@ export class GroupController {
     return group.state === 'leaving' ? { requeueAfterMs: WAIT_MS } : {};
   }
 
-  #report(group: ResolvedGroup, result: Omit<ApplyResult, 'version'>): void {
+  #report(group: ResolvedGroup, result: Pick<ApplyResult, 'error' | 'wait'>): void {
     const key = keyOf({ metadata: group.plan });
-    this.#results.set(key, { ...result, version: specVersion(group) });
+    this.#results.set(key, { ...result, stall: this.#reach.stallOf(group), version: specVersion(group) });
     queueStatusUpdate(this.#context, key, STATUS_BATCH_MS);
   }
 
@@ -135,13 +131,23 @@ export class GroupController {
     const { name, namespace = '', uid, resourceVersion } = resource.metadata;
     // A rollback may be reinstating the group right now.
     const preconditions = { uid, resourceVersion };
-    if (group.deletedMs === null) return api.delete(GROUPS, { name, namespace }, { preconditions, signal });
+    if (group.deletedMs === null) {
+      if (!isRetired(resource) && !(await this.#isStillDropped(resource, signal))) throw new UnseenWrite();
+      return api.delete(GROUPS, { name, namespace }, { preconditions, signal });
+    }
     const others = listGroups(this.#context, group.plan.cdn).filter(({ plan }) => plan.uid !== uid);
     const staying = others.filter(({ deletedMs }) => deletedMs === null);
     const heirs =
       staying.length > 0 ? staying : others.filter((one) => outlivesSuccessors(this.#context, one));
     await keepSharedObjects(this.#context, group.plan.cdn, heirs, signal);
     await unsetFinalizer(api, resource, signal);
+  }
+
+  /** Asks the API server, because the watch may report a new group before the list that names it. */
+  async #isStillDropped(resource: Stored<TrafficMonitorGroup>, signal: AbortSignal): Promise<boolean> {
+    const { api, cluster, settings } = this.#context;
+    const selection = { namespace: settings.namespace, labelSelector: GROUP_LIST_LABEL, signal };
+    return isDropped(resource, (await api.list(CONFIG_MAPS, selection)).items, cluster.groups);
   }
 
   /** Returns true if a group is retired, and no group is left that could take its place. */
@@ -169,7 +175,7 @@ export class GroupController {
       return {};
     } catch (error) {
       // The object has changed or is gone, and the watch will report that soon.
-      if (isConflict(error) || isNotFound(error)) return { requeueAfterMs: CONFLICT_MS };
+      if (isBehind(error) || isNotFound(error)) return { requeueAfterMs: CONFLICT_MS };
       signal.throwIfAborted();
       this.#report(group, { error: messageOf(error), wait: null });
       throw error;
@@ -194,12 +200,13 @@ export class GroupController {
     if (trafficOps === null) return refusals;
     const plan = { ...group.plan, trafficOps };
     const document = view.plan?.documents.get(plan.name) ?? this.#cdns.documents.of(plan);
-    const manifests = groupManifests(
-      plan,
-      document,
-      monitorsNow(plan.replicas, runningPods(cluster, plan)),
-      oldOpsCfg(cluster, plan),
-    );
+    const running = runningPods(cluster, plan);
+    const manifests = groupManifests(plan, document, {
+      ...filesInUse(cluster, plan),
+      monitors: monitorsNow(plan.replicas, running),
+      unproven: unprovenPods(group, running),
+      isIndispensable: isIndispensable(group),
+    });
     const hasFinalizer = resource.metadata.finalizers?.includes(FINALIZER) === true;
     const leftover = findLeftover(cluster, manifests);
     const failures = await runSteps(signal, [
@@ -214,101 +221,9 @@ export class GroupController {
 
   async #apply(group: ResolvedGroup, manifest: KubeObject, signal: AbortSignal): Promise<void> {
     const { applier, cluster } = this.#context;
-    if (manifest.kind === 'StatefulSet') return this.#applyPods(group, manifest, signal);
+    if (manifest.kind === 'StatefulSet') return this.#rollouts.apply(group, manifest, signal);
     if (manifest.kind === LEASES.kind) refuseLeaseOfFormerPod(cluster, group.plan, manifest);
     await applier.apply(manifest, signal);
-  }
-
-  /** @throws {WaitError} while pods still have to be replaced or removed */
-  async #applyPods(group: ResolvedGroup, manifest: KubeObject, signal: AbortSignal): Promise<void> {
-    const { plan } = group;
-    const { applier, cluster } = this.#context;
-    const running = runningPods(cluster, plan);
-    const monitors = monitorsNow(plan.replicas, running);
-    // The other changes come first: surplus monitors are needed while the others are replaced.
-    if (await applier.apply(withReplicas(manifest, monitors), signal)) throw new UnseenWrite();
-    const gap = this.#reach.ofRollout(group, running);
-    const until = monitors === plan.replicas ? null : surplusWaitsFor(plan.replicas, running);
-    if (monitors !== plan.replicas && until === null && gap === null) {
-      await applier.apply(manifest, signal);
-      throw new UnseenWrite();
-    }
-    await this.#replacePods(group, gap, signal);
-    if (until !== null)
-      throw new WaitError('RollingOut', `the group keeps ${monitors} monitors until ${until}`);
-  }
-
-  /** @throws {WaitError} while outdated pods are left */
-  async #replacePods(group: ResolvedGroup, gap: Gap | null, signal: AbortSignal): Promise<void> {
-    const { isForced, stalledReason } = group;
-    const running = { ...this.#runningOf(group.plan), gap, isForced, stalledReason };
-    const step = this.#replacement.next(running);
-    if (step === null) return;
-    for (const pod of step.evict) {
-      const why = hasStaleToken(pod, running)
-        ? 'its ServiceAccount was recreated'
-        : 'its template has changed';
-      this.#reach.evicting(group, pod, running);
-      await this.#evict(group, pod, why, signal);
-    }
-    if (gap !== null) {
-      const message = `the rollout waits until the new monitors reach what the old ones reach: ${gap.text}; fix that, undo the change, or set forceRollout`;
-      throw new WaitError('RollingOut', message, gap.isLasting ? 'ReachesLess' : null);
-    }
-    throw new WaitError(
-      'RollingOut',
-      step.until === null
-        ? 'its pods are being replaced one by one'
-        : `the operator replaces the next pod when ${step.until}`,
-    );
-  }
-
-  /** Ends a pod as a drain does: disruption budgets prevent that both end pods of a group at the same time. */
-  async #evict(
-    group: ResolvedGroup,
-    pod: Stored<PodObject>,
-    why: string,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { api, log } = this.#context;
-    const { name, namespace = '', uid } = pod.metadata;
-    this.#replacement.evicting(pod);
-    try {
-      await api.evict(
-        PODS,
-        { name, namespace },
-        { preconditions: { uid }, signal, deadlineMs: EVICTION_TIMEOUT_MS },
-      );
-      log.about(PODS.kind, `${namespace}/${name}`).info(`replaced, because ${why}`);
-    } catch (error) {
-      // It is gone already, and the watch will report that.
-      if (isNotFound(error) || isConflict(error)) return;
-      this.#replacement.refused(pod);
-      this.#reach.refused(group);
-      if (isForbidden(error))
-        throw new Error(
-          `the operator may not replace pods, so they stay as they are: add the permission to create pods/eviction to its Role (${messageOf(error)})`,
-        );
-      if (!(error instanceof ApiError)) throw error;
-      const message = `cannot evict pod ${name} yet, so it keeps running; check the disruption budgets that select it: ${messageOf(error)}`;
-      throw new (error.code === 429 ? WaitError : EvictionRefusedError)('RollingOut', message);
-    }
-  }
-
-  #runningOf(plan: GroupPlan): RunningGroup {
-    const { cluster, liveness, nowMs } = this.#context;
-    const inactiveGroups = this.#cdns.viewOf(plan.cdn)?.plan?.inactiveGroups;
-    const otherOf = ({ plan: other, stalledReason }: ResolvedGroup): OtherGroup[] => {
-      const { live, pods } = runningPods(cluster, other);
-      const isReturning =
-        inactiveGroups?.has(other.name) === true && liveness.isLive(memberName(other.name, 0), nowMs());
-      return live === undefined ? [] : [{ live, pods, isReturning, stalledReason }];
-    };
-    const others = () =>
-      listGroups(this.#context, plan.cdn).flatMap((other) =>
-        other.plan.name === plan.name ? [] : otherOf(other),
-      );
-    return { ...runningPods(cluster, plan), replicas: plan.replicas, others };
   }
 
   /** Deletes objects that the group owns but does not need, such as the Leases of former members. */
@@ -319,6 +234,7 @@ export class GroupController {
   ): Promise<void> {
     const { cluster, applier, log } = this.#context;
     const names = new Set(wanted.map(({ kind, metadata }) => `${kind} ${metadata?.name}`));
+    names.add(`${CONFIG_MAPS.kind} ${rolloutRecordName(group.plan.name)}`);
     for (const kind of APPLIED_KINDS) {
       // Without an assignment the StatefulSet has no manifest, but one that runs has to stay.
       if (kind.kind === 'StatefulSet') continue;
@@ -333,11 +249,6 @@ export class GroupController {
     }
   }
 }
-
-const withReplicas = (set: KubeObject, replicas: number): KubeObject => ({
-  ...set,
-  ...{ spec: { ...(set as { spec?: object }).spec, replicas } },
-});
 
 /** A retry can help unless all errors are terminal. */
 function toError(failures: readonly unknown[]): Error {

@@ -62,7 +62,7 @@ function successorsWait(
 ): WaitError | null {
   const { cluster, liveness } = context;
   const { pods } = runningPods(cluster, group.plan);
-  if (group.isForced || !pods.some(hasMonitor)) return null;
+  if (group.isForced || !reach.hasMonitors(group, pods)) return null;
   const staying = others.filter(({ state }) => state !== 'leaving');
   const active = staying.filter(
     ({ plan }) =>
@@ -72,7 +72,7 @@ function successorsWait(
     ...one,
     ...runningPods(cluster, one.plan),
   }));
-  const compared = successors.flatMap((one) => (one.isForced ? [] : one.pods));
+  const compared = successors.filter(({ isForced }) => !isForced);
   const gap = reach.ofRemoval(group, pods, compared);
   if (gap !== null) {
     const message = `it stays until its successors reach what it reaches: ${gap.text}; fix that, undo the change, or set forceRollout`;

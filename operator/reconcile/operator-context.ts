@@ -1,5 +1,7 @@
 import type { CdnName } from '../../common/ids.ts';
 import type { KubeApi } from '../../common/kube/api.ts';
+import type { Stored } from '../../common/kube/objects.ts';
+import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
 import type { EventRecorder } from '../kube/events.ts';
 import type { OperatorLog } from '../log.ts';
@@ -11,6 +13,7 @@ import type { Applier } from './applier.ts';
 import type { NamespaceDeletion } from './finalizer.ts';
 import type { LeaseReport } from './lease-report.ts';
 import type { Liveness } from './liveness.ts';
+import { isDropped } from './release-lists.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -80,6 +83,13 @@ export function listReports({ name, replicas }: GroupPlan, liveness: Liveness): 
   );
 }
 
+/** Resolves a group with the operator's settings and the list of its release. */
+export const groupOf = (
+  { cluster, settings }: Pick<OperatorContext, 'cluster' | 'settings'>,
+  resource: Stored<TrafficMonitorGroup>,
+): ResolvedGroup =>
+  resolveGroup(resource, settings, isDropped(resource, cluster.groupLists.values(), cluster.groups));
+
 /** The groups of a CDN in any order, also those that are being deleted. */
 export function listGroups(
   { cluster, settings }: Pick<OperatorContext, 'cluster' | 'settings'>,
@@ -87,7 +97,7 @@ export function listGroups(
 ): ResolvedGroup[] {
   return [...cluster.groups.values()]
     .filter((group) => group.spec.cdn === cdn)
-    .map((group) => resolveGroup(group, settings));
+    .map((group) => groupOf({ cluster, settings }, group));
 }
 
 /** The name of a CDN in the log. */

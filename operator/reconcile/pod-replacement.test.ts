@@ -1,18 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type OtherGroup, PodReplacement, type RunningGroup } from './pod-replacement.ts';
+import { PodReplacement } from './pod-replacement.ts';
+import type { OtherGroup, RunningGroup } from './rollout-state.ts';
 import { type PodState, podsOfGroup } from './testing/pods-of-group.ts';
 
 const groupOf = (states: readonly PodState[], changes: Partial<RunningGroup> = {}): RunningGroup => ({
   ...podsOfGroup('a', states),
   replicas: states.length,
   others: () => [],
+  wallMs: 0,
   ...changes,
 });
 
 /** The ordinals of the pods that go next, or what the next one waits for. */
 function nextOf(group: RunningGroup, replacement = new PodReplacement()): number[] | string | null {
-  const step = replacement.next(group);
+  const step = replacement.next(replacement.withEvictions(group));
   return step?.until ?? step?.evict.map(({ metadata }) => Number(metadata.name.at(-1))) ?? null;
 }
 
@@ -66,6 +68,9 @@ describe('the pods of a group', () => {
   it('go if they are not ready and the rollout is forced', () =>
     assert.deepEqual(nextOf(groupOf(['old, waiting', 'starting'], { isForced: true })), [0]));
 
+  it('get their volumes from the lowest ordinal up', () =>
+    assert.deepEqual(nextOf(groupOf(['old, ready', 'old, ready'], { hasClaims: true })), [0]));
+
   it('stay until Kubernetes has seen the change', () =>
     assert.equal(nextOf(groupOf(['old, ready', 'old'], podsOfGroup('a', ['old'], { isSeen: false }))), null));
 
@@ -87,7 +92,7 @@ describe('the pods of a group', () => {
     const [pod] = replacement.next(group)?.evict ?? [];
     assert.ok(pod);
     replacement.evicting(pod);
-    assert.match(String(nextOf(group, replacement)), /^tm-a-1 serves again$/);
+    assert.match(String(nextOf(group, replacement)), /^tm-a-1 \(its pod is being deleted .* serves again$/);
     replacement.refused(pod);
     assert.deepEqual(nextOf(group, replacement), [1]);
   });

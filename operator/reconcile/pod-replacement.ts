@@ -1,37 +1,33 @@
-import type { KubeObject, Stored } from '../../common/kube/objects.ts';
+import type { Stored } from '../../common/kube/objects.ts';
 import { isReady, type PodObject } from '../kube/kinds.ts';
-import { memberName, parseMemberName } from '../resources/names.ts';
+import { memberName, parseMemberName, REVISION_LABEL } from '../resources/names.ts';
+import { STATE_VOLUME } from '../resources/pod-template.ts';
+import { guardedStep } from './last-good-template.ts';
 import { hasMonitor, podProblem } from './pod-trouble.ts';
-import type { Gap } from './reach-gaps.ts';
-import { isObserved, isOutdated, type RunningPods, type StatefulSetFacts } from './running-pods.ts';
-
-/** The running pods of a group, and the other groups. */
-export interface RunningGroup extends RunningPods {
-  /** The number of monitors in its spec. */
-  readonly replicas: number;
-  /** What its new monitors fail to reach, although the old ones reach it. Default: nothing. */
-  readonly gap?: Gap | null;
-  /** The value of `spec.forceRollout`. */
-  readonly isForced?: boolean;
-  /** The reason of its condition `Stalled`, if that is true. */
-  readonly stalledReason?: string | null;
-  /** The other groups of the CDN. */
-  readonly others: () => readonly OtherGroup[];
-}
-
-export interface OtherGroup extends RunningPods, Pick<RunningGroup, 'stalledReason'> {
-  readonly live: Stored<KubeObject>;
-  /** It is back, and other groups still poll for it. */
-  readonly isReturning: boolean;
-}
-
-/** The next step in replacing the outdated pods of a group. */
-export interface Step {
-  /** Pods that can be evicted now. */
-  readonly evict: readonly Stored<PodObject>[];
-  /** A phrase for what must happen before the next eviction, or null if nothing has to. */
-  readonly until: string | null;
-}
+import {
+  createdMs,
+  hasFailed,
+  isGoing,
+  isProven,
+  isSettled,
+  isSingle,
+  isStaying,
+  isUseful,
+  type OtherGroup,
+  type RunningGroup,
+  recreatedPod,
+  type Step,
+  updatedPods,
+} from './rollout-state.ts';
+import {
+  isLastGood,
+  isObserved,
+  isOutdated,
+  isReplacing,
+  isServing,
+  pendingRollout,
+  type RunningPods,
+} from './running-pods.ts';
 
 /**
  * Chooses which pods to replace after a change. The StatefulSets leave that to the operator (`OnDelete`),
@@ -56,76 +52,72 @@ export class PodReplacement {
     this.#evicted.delete(metadata.name);
   }
 
-  /** Returns null if no pod has to be replaced. */
+  /** Marks the evicted pods as deleted, as the watch soon will. */
+  withEvictions<Running extends RunningPods>(running: Running): Running {
+    const pods = running.pods.map((pod) =>
+      this.#evicted.get(pod.metadata.name) === pod.metadata.uid
+        ? { ...pod, metadata: { deletionTimestamp: '', ...pod.metadata } }
+        : pod,
+    );
+    return { ...running, pods };
+  }
+
+  /** Returns null if no pod has to be replaced. @param group the result of `withEvictions` */
   next(group: RunningGroup): Step | null {
-    const { live, pods, replicas, gap = null, isForced = false } = group;
-    const set = live as StatefulSetFacts | undefined;
-    if (set === undefined || !isObserved(set)) return null;
-    const outdated = pods.filter((pod) => !this.#isGoing(pod) && isOutdated(pod, group));
-    const isProven = gap === null && pods.some((pod) => this.#serves(pod) && !isOutdated(pod, group));
-    const useless = outdated.filter((pod) => !isUseful(pod) && (isProven || isForced || !hasMonitor(pod)));
+    if (group.live === undefined || !isObserved(group.live)) return null;
+    if (pendingRollout(group) === null) return this.#replace(group);
+    // An evicted pod may have returned from the last good template. Other groups must not wait for it forever.
+    for (const pod of group.pods)
+      if (isServing(pod) && isLastGood(pod, group)) this.#evicted.delete(pod.metadata.name);
+    return guardedStep(group, this.#replace(group) ?? { evict: [], until: null });
+  }
+
+  #replace(group: RunningGroup): Step | null {
+    const { pods, gap = null, isForced = false } = group;
+    const outdated = replaceable(group).filter((pod) => isOutdated(pod, group));
+    const mayAllGo = isProven(group) || isForced;
+    const useless = outdated.filter(
+      (pod) => !isUseful(pod) && (mayAllGo || (!hasMonitor(pod) && !isLastGood(pod, group))),
+    );
     if (useless.length > 0) return { evict: useless, until: null };
-    if (gap !== null) return { evict: [], until: gap.text };
-    const staying = outdated.filter(({ metadata }) => parseMemberName(metadata.name).ordinal < replicas);
-    const next = firstToGo(staying);
+    if (gap !== null && !mayRetry(group)) return { evict: [], until: gap.text };
+    const staying = outdated.filter((pod) => isStaying(pod, group));
+    const spare = staying.filter(
+      (pod) => !isLastGood(pod, group) || (!hasMonitor(pod) && hasFailed(pod, group)),
+    );
+    const next = firstToGo(spare) ?? firstToGo(staying);
     if (next === undefined) return this.#isUnfinished(pods) ? { evict: [], until: null } : null;
-    const until =
-      set.spec?.replicas === 1 ? this.#singleWaitsFor(next, group) : this.#waitsFor(next, group, set);
+    const until = isSingle(group) ? this.#singleWaitsFor(next, group) : waitsFor(next, group);
     return { evict: until === null ? [next] : [], until };
   }
 
   /** Returns true if the successor of an evicted pod is not ready yet. */
   #isUnfinished(pods: readonly Stored<PodObject>[]): boolean {
-    for (const pod of pods) if (this.#serves(pod)) this.#evicted.delete(pod.metadata.name);
+    for (const pod of pods) if (isServing(pod)) this.#evicted.delete(pod.metadata.name);
     return pods.some(({ metadata }) => this.#evicted.has(metadata.name));
   }
 
   /** Returns true if the only monitor of a group is new, and has not been seen to work. */
-  #isUnproven(group: Pick<OtherGroup, 'live' | 'pods' | 'stalledReason'> | RunningGroup): boolean {
+  #isUnproven(group: OtherGroup | RunningGroup): boolean {
     const { live, pods, stalledReason = null } = group;
     if (this.#evicted.has(`${live?.metadata.name}-0`) || stalledReason === 'ReachesLess') return true;
     // An earlier operator may have evicted its pod.
-    return stalledReason !== null && !pods.some((pod) => this.#serves(pod) || isOutdated(pod, group));
-  }
-
-  #isGoing({ metadata }: Stored<PodObject>): boolean {
-    return metadata.deletionTimestamp !== undefined || this.#evicted.get(metadata.name) === metadata.uid;
-  }
-
-  #serves(pod: Stored<PodObject>): boolean {
-    return isReady(pod) && !this.#isGoing(pod);
-  }
-
-  #waitsFor(next: Stored<PodObject>, running: RunningGroup, { status }: StatefulSetFacts): string | null {
-    const { pods, replicas } = running;
-    const { group, ordinal } = parseMemberName(next.metadata.name);
-    const serving = pods.filter((pod) => this.#serves(pod));
-    const isServing = new Set(serving.map(({ metadata }) => metadata.name));
-    // A monitor that is not ready need not wait for others that are as old as it is.
-    const old = isUseful(next) ? [] : pods.filter((pod) => !this.#isGoing(pod) && isOutdated(pod, running));
-    const isOld = new Set(old.map(({ metadata }) => metadata.name));
-    const away = Array.from({ length: replicas }, (_, other) => memberName(group, other)).filter(
-      (name, other) => other !== ordinal && !isServing.has(name) && !isOld.has(name),
-    );
-    if (away.length > 0) {
-      const names = away.map((name) => withCause(name, pods)).join(' and ');
-      return `${names} ${away.length === 1 ? 'serves' : 'serve'} again`;
-    }
-    if (!isUseful(next)) return null;
-    if (serving.every((pod) => pod === next)) return 'another monitor of the group serves';
-    // Peers need some seconds to poll a new monitor: `minReadySeconds`.
-    return (status?.availableReplicas ?? 0) < serving.length ? 'the last new one has served for 5 s' : null;
+    if (pendingRollout(group) !== null) return !pods.some((pod) => isLastGood(pod, group));
+    return stalledReason !== null && !pods.some((pod) => isServing(pod) || isOutdated(pod, group));
   }
 
   /** Returns what must happen before another single monitor may be replaced, or null. */
   #singleWaitsFor(next: Stored<PodObject>, group: RunningGroup): string | null {
     // Replacing a monitor that has never worked loses nothing.
-    if (this.#isUnproven(group)) return null;
-    const others = group.others();
-    const serves = ({ pods }: OtherGroup): boolean => pods.some((pod) => this.#serves(pod));
-    const single = others.filter(({ live }) => (live as StatefulSetFacts).spec?.replicas === 1);
+    if (this.#isUnproven(group) && !isLastGood(next, group)) return null;
+    const others = group.others().map((other) => this.withEvictions(other));
+    const serves = ({ pods }: OtherGroup): boolean => pods.some(isServing);
+    const single = others.filter(isSingle);
     const away = single.filter(
-      (other) => this.#isUnproven(other) || (isUseful(next) && (other.isReturning || !serves(other))),
+      (other) =>
+        this.#isUnproven(other) ||
+        goesBefore(other, group) ||
+        (isUseful(next) && (other.isReturning || !serves(other))),
     );
     if (away.length >= maxUnavailable(single.length))
       return `${namesOf(away)} polls its caches again: at most half of the groups with one monitor are changed at the same time`;
@@ -136,15 +128,52 @@ export class PodReplacement {
   }
 }
 
-/**
- * Returns true if a pod serves, according to its node. Kubernetes marks the pods of an unreachable node not
- * ready, but they may still be serving, and would all stop together when the node is back.
- */
-function isUseful(pod: Stored<PodObject>): boolean {
-  const { containerStatuses = [] } = pod.status ?? {};
-  return (
-    isReady(pod) || (containerStatuses.length > 0 && containerStatuses.every(({ ready }) => ready === true))
+/** Returns what must happen before this pod of a group with several may be replaced, or null. */
+function waitsFor(next: Stored<PodObject>, running: RunningGroup): string | null {
+  const { pods, replicas } = running;
+  const { group, ordinal } = parseMemberName(next.metadata.name);
+  const serving = pods.filter(isServing);
+  const servingNames = new Set(serving.map(({ metadata }) => metadata.name));
+  // A monitor that is not ready need not wait for others that are as old as it is.
+  const old = isUseful(next) ? [] : pods.filter((pod) => !isGoing(pod) && isOutdated(pod, running));
+  const isOld = new Set(old.map(({ metadata }) => metadata.name));
+  const away = Array.from({ length: replicas }, (_, other) => memberName(group, other)).filter(
+    (name, other) => other !== ordinal && !servingNames.has(name) && !isOld.has(name),
   );
+  if (away.length > 0) {
+    const names = away.map((name) => withCause(name, pods)).join(' and ');
+    return `${names} ${away.length === 1 ? 'serves' : 'serve'} again`;
+  }
+  const recreated = recreatedPod(running);
+  if (recreated !== undefined) return `${recreated.metadata.name}, which was recreated, has run for a minute`;
+  if (!isUseful(next)) return null;
+  if (serving.every((pod) => pod === next)) return 'another monitor of the group serves';
+  return isSettled(running) ? null : 'the last new one has served for 5 s';
+}
+
+/** Returns true if another group is about to replace its pod. If both are, the name decides. */
+function goesBefore(other: OtherGroup, group: RunningGroup): boolean {
+  if (!isReplacing(other) || other.stalledReason) return false;
+  return !isReplacing(group) || other.live.metadata.name < (group.live?.metadata.name ?? '');
+}
+
+/** A stalled rollout that has lost its new monitor needs another, to find out when the cause is gone. */
+const mayRetry = (group: RunningGroup): boolean =>
+  !isSingle(group) && updatedPods(group).length === 0 && group.pods.every(isServing);
+
+/**
+ * Returns the pods that Kubernetes would recreate. It goes through them by ordinal, and gives up at the first one that
+ * lacks the volume claim of its StatefulSet.
+ */
+function replaceable({ pods, hasClaims }: RunningGroup): Stored<PodObject>[] {
+  const present = pods.filter((pod) => !isGoing(pod));
+  const first = present.findIndex(
+    ({ spec }) =>
+      !spec?.volumes?.some(
+        ({ name, persistentVolumeClaim }) => name === STATE_VOLUME && persistentVolumeClaim,
+      ),
+  );
+  return hasClaims && first >= 0 ? present.slice(0, first + 1) : present;
 }
 
 /**
@@ -154,9 +183,7 @@ function isUseful(pod: Stored<PodObject>): boolean {
 function firstToGo(pods: readonly Stored<PodObject>[]): Stored<PodObject> | undefined {
   const unready = pods.filter((pod) => !isReady(pod));
   const candidates = unready.length > 0 ? unready : pods;
-  const revisions = new Set(candidates.map(({ metadata }) => metadata.labels?.['controller-revision-hash']));
-  const createdMs = ({ metadata }: Stored<PodObject>): number =>
-    Date.parse(metadata.creationTimestamp ?? '') || 0;
+  const revisions = new Set(candidates.map(({ metadata }) => metadata.labels?.[REVISION_LABEL]));
   return (revisions.size > 1 ? candidates.toSorted((a, b) => createdMs(a) - createdMs(b)) : candidates).at(
     -1,
   );

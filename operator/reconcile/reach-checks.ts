@@ -1,21 +1,34 @@
 import type { Stored } from '../../common/kube/objects.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import type { Stall } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import type { PodObject } from '../kube/kinds.ts';
-import { parseMemberName } from '../resources/names.ts';
+import { parseMemberName, shortHash } from '../resources/names.ts';
 import type { LeaseReport } from './lease-report.ts';
 import type { OperatorContext } from './operator-context.ts';
-import { flawless, type Gap, type NewMonitor, type OldMonitor, ReachGaps } from './reach-gaps.ts';
+import { hasMonitor } from './pod-trouble.ts';
+import { ReachComparison } from './reach-comparison.ts';
+import { flawless, type Gap, type NewMonitor, type OldMonitor, withWorkingSource } from './reach-gaps.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
-import { isObserved, isOutdated, isServing, type RunningPods } from './running-pods.ts';
+import {
+  isLastGood,
+  isObserved,
+  isOutdated,
+  isServing,
+  pendingRollout,
+  type RunningPods,
+  type StatefulSetFacts,
+} from './running-pods.ts';
+import { sourceOf } from './traffic-ops-access.ts';
 
 interface Checks {
-  readonly rollout: ReachGaps;
-  readonly removal: ReachGaps;
-  /** The last report of a group's only monitor, until its successor has reached the same. */
-  predecessor: OldMonitor | null;
-  /** The pod that was evicted last. The watch reports its end only later. */
-  evictedUid: string | null;
+  readonly rollout: ReachComparison;
+  readonly removal: ReachComparison;
+  /** The monotonic time when the leaving group last had a running monitor. */
+  ranMs: number;
 }
+
+/** A pod that a drain has evicted gets this long to return. */
+const RESTART_MS = 120_000;
 
 type Pods = readonly Stored<PodObject>[];
 
@@ -31,59 +44,76 @@ export class ReachChecks {
 
   /** Returns what the up-to-date monitors of a group fail to reach, although the outdated ones reach it. */
   ofRollout(group: ResolvedGroup, running: RunningPods): Gap | null {
-    const { live, pods } = running;
-    if (live === undefined || !isObserved(live)) return null;
-    const isFirst = !this.#checks.has(group.plan.name);
-    const checks = this.#checksOf(group);
-    const staying = pods.filter(
-      ({ metadata }) => metadata.deletionTimestamp === undefined && metadata.uid !== checks.evictedUid,
-    );
+    const { pods } = running;
+    const set: StatefulSetFacts | undefined = running.live;
+    const rollout = pendingRollout(running);
+    if (set === undefined || (rollout === null && !isObserved(set))) return null;
+    const comparison = this.#checksOf(group).rollout;
     const { true: outdated = [], false: updated = [] } = Object.groupBy(
-      staying,
+      pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined),
       (pod) => `${isOutdated(pod, running)}`,
     );
-    // An earlier operator has found the only monitor lacking, and the predecessor's report has ended with it.
-    if (isFirst && group.stalledReason === 'ReachesLess' && pods.length === 1) {
-      const [self] = this.#old(updated);
-      checks.predecessor = self === undefined ? null : { ...self, report: flawless(self.report) };
-    }
-    const old = checks.predecessor === null ? this.#old(outdated) : [checks.predecessor];
-    const found = checks.rollout.find(this.#new(updated), old, this.#context.nowMs());
-    const gap = group.isForced ? null : found;
-    if (gap === null && updated.some(isServing)) checks.predecessor = null;
-    // Without an old monitor, a gap protects nothing.
-    return outdated.length > 0 || checks.predecessor !== null ? gap : null;
+    // Without an old monitor or template, a gap protects only other groups that have one monitor too.
+    const isLastStep = rollout === null && outdated.length === 0;
+    if (group.isForced || (isLastStep && set.spec?.replicas !== 1)) return comparison.end();
+    const standard = comparison.standard(
+      this.#old(rollout === null ? outdated : outdated.filter((pod) => isLastGood(pod, running))),
+    );
+    // The reports of the old monitors may have ended with an earlier operator.
+    const isLost = standard.length === 0 && (rollout !== null || comparison.wasStalled);
+    const old = isLost ? this.#old(updated).map(flawless) : standard;
+    const gap = comparison.find({
+      change: rollout?.wanted ?? set.status?.updateRevision ?? '',
+      monitors: this.#new(updated),
+      // A new source must work even if the old one is gone: Helm deletes it in the same upgrade.
+      old: changesSource(group, running) ? old.map(withWorkingSource) : old,
+      nowMs: this.#context.nowMs(),
+    });
+    return isLastStep && gap === null && updated.some(isServing) ? comparison.end() : gap;
   }
 
   /** Returns what these successors fail to reach, although the monitors of a group that is leaving reach it. */
-  ofRemoval(group: ResolvedGroup, pods: Pods, successors: Pods): Gap | null {
-    return this.#checksOf(group).removal.find(this.#new(successors), this.#old(pods), this.#context.nowMs());
+  ofRemoval(
+    group: ResolvedGroup,
+    pods: Pods,
+    successors: readonly (ResolvedGroup & RunningPods)[],
+  ): Gap | null {
+    const comparison = this.#checksOf(group).removal;
+    return comparison.find({
+      change: shortHash(successors.map(({ plan, generation }) => `${plan.uid} ${generation}`).sort()),
+      monitors: this.#new(successors.flatMap((one) => one.pods)),
+      old: comparison.standard(this.#old(pods)),
+      nowMs: this.#context.nowMs(),
+    });
   }
 
-  /** Call it before an eviction. A monitor that has itself failed the comparison does not become the standard. */
-  evicting(group: ResolvedGroup, pod: Stored<PodObject>, { pods }: RunningPods): void {
-    const checks = this.#checksOf(group);
-    checks.evictedUid = pod.metadata.uid;
-    if (pods.length === 1) checks.predecessor ??= this.#old([pod])[0] ?? null;
+  /** Returns true if a group that is leaving runs monitors, or is expected to run them again. */
+  hasMonitors(group: ResolvedGroup, pods: Pods): boolean {
+    const [checks, nowMs] = [this.#checksOf(group), this.#context.nowMs()];
+    if (pods.some(hasMonitor)) checks.ranMs = nowMs;
+    return checks.removal.stall !== null || nowMs - checks.ranMs < RESTART_MS;
   }
 
-  /** Kubernetes has refused the eviction. */
-  refused(group: ResolvedGroup): void {
-    const checks = this.#checksOf(group);
-    checks.evictedUid = null;
-    checks.predecessor = null;
+  /** Call it for a group that does not wait for successors. */
+  endRemoval(group: ResolvedGroup): void {
+    this.#checksOf(group).removal.end();
+  }
+
+  /** Returns the stall that the status of a group must record, or null. */
+  stallOf(group: ResolvedGroup): Stall | null {
+    const { removal, rollout } = this.#checksOf(group);
+    return removal.stall ?? rollout.stall;
   }
 
   forget(group: string): void {
     this.#checks.delete(group);
   }
 
-  #checksOf({ plan, stalledReason }: ResolvedGroup): Checks {
-    return getOrCreate(this.#checks, plan.name, () => ({
-      rollout: new ReachGaps(stalledReason === 'ReachesLess'),
-      removal: new ReachGaps(stalledReason === 'SuccessorReachesLess'),
-      predecessor: null,
-      evictedUid: null,
+  #checksOf(group: ResolvedGroup): Checks {
+    return getOrCreate(this.#checks, group.plan.name, () => ({
+      rollout: new ReachComparison('ReachesLess', group),
+      removal: new ReachComparison('SuccessorReachesLess', group),
+      ranMs: Number.NEGATIVE_INFINITY,
     }));
   }
 
@@ -95,7 +125,8 @@ export class ReachChecks {
   #new(pods: Pods): NewMonitor[] {
     return pods.map((pod) => {
       const { name, uid } = pod.metadata;
-      return { name, uid, isServing: isServing(pod), report: this.#reportOf(name) };
+      const usesFile = sourceOf(pod)?.cdnConfigMap !== undefined;
+      return { name, uid, usesFile, isServing: isServing(pod), report: this.#reportOf(name) };
     });
   }
 
@@ -105,4 +136,12 @@ export class ReachChecks {
       return report === null ? [] : { group: parseMemberName(name).group, name, report };
     });
   }
+}
+
+/** Returns true if a rollout moves a group to another Traffic Ops or CDN file. */
+function changesSource({ plan: { trafficOps } }: ResolvedGroup, running: RunningPods): boolean {
+  const before = sourceOf(pendingRollout(running)?.lastGood.template ?? {});
+  return (
+    before !== null && (before.cdnConfigMap ?? before.url) !== (trafficOps.cdnConfigMap ?? trafficOps.url)
+  );
 }

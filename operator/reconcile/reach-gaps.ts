@@ -1,6 +1,8 @@
 /** Finds out whether new monitors reach what the monitors that they replace reach. */
 import type { GroupName } from '../../common/ids.ts';
 import { type CacheReach, reachKey } from '../../common/reach.ts';
+import type { Stall } from '../api/v1alpha1/trafficmonitorgroup.ts';
+import { parseMemberName } from '../resources/names.ts';
 import type { LeaseReport } from './lease-report.ts';
 
 /** A monitor that is to be replaced. */
@@ -16,13 +18,17 @@ export interface NewMonitor {
   /** That of its pod. */
   readonly uid: string;
   readonly isServing: boolean;
+  /** It reads a CDN file instead of Traffic Ops. */
+  readonly usesFile?: boolean;
   /** Null unless it renews its Lease. */
   readonly report: LeaseReport | null;
 }
 
 /** Something that an old monitor reaches, and a new one does not. */
-export interface Gap {
+export interface Gap extends Pick<Stall, 'monitor' | 'subject' | 'size'> {
   readonly text: string;
+  /** The monitor serves, although it reaches no cache. */
+  readonly isBlind: boolean;
   /** False while it may only mean that the monitors have looked at different moments. */
   readonly isLasting: boolean;
 }
@@ -42,7 +48,6 @@ export const LASTING_MS = 20_000;
 
 interface KnownGap extends Gap {
   readonly uid: string;
-  readonly size: number;
   readonly sinceMs: number;
 }
 
@@ -63,19 +68,23 @@ export class ReachGaps {
   find(monitors: readonly NewMonitor[], old: readonly OldMonitor[], nowMs: number): Gap | null {
     const before = this.#gaps;
     const gaps = new Map<string, KnownGap>();
-    for (const { name, uid, isServing, report } of monitors) {
+    for (const monitor of monitors) {
+      const { name, uid, isServing, report } = monitor;
       // A monitor that starts or restarts has not tried everything yet.
       if (!isServing || report?.ready !== true) {
         for (const [key, gap] of before) if (gap.uid === uid && gap.isLasting) gaps.set(key, gap);
         if (!isServing) continue;
       }
-      for (const { subject, size, text, isReachedBy } of failuresOf(report)) {
+      for (const { subject, size, text, isReachedBy } of failuresOf(monitor)) {
         const key = `${uid} ${subject}`;
         const known = before.get(key);
         if (old.some(isReachedBy)) {
           const sinceMs = known?.sinceMs ?? (this.#wasLasting ? Number.NEGATIVE_INFINITY : nowMs);
           gaps.set(key, {
             uid,
+            monitor: name,
+            subject,
+            isBlind: servesBlind(monitor, subject),
             size,
             sinceMs,
             text: `${name} ${text}`,
@@ -91,7 +100,29 @@ export class ReachGaps {
   }
 }
 
-function failuresOf(report: LeaseReport | null): Failure[] {
+const servesBlind = ({ isServing, report }: NewMonitor, subject: string): boolean =>
+  subject === 'caches' && isServing && report?.reach?.caches.answering === 0;
+
+/** Returns the gap of a recorded stall, or null once all new monitors of that group serve and reach more. */
+export function remainingGap(stall: Stall, monitors: readonly NewMonitor[]): Gap | null {
+  const { monitor, subject, size, message: text } = stall;
+  const own = monitors.filter(({ name }) => parseMemberName(name).group === parseMemberName(monitor).group);
+  const ready = own.filter(({ isServing, report }) => isServing && report?.ready);
+  const gap = { monitor, subject, size, text, isLasting: true, isBlind: false };
+  for (const one of ready) {
+    const failure = failuresOf(one).find((found) => found.subject === subject && found.size >= size);
+    if (failure !== undefined)
+      return {
+        ...gap,
+        monitor: one.name,
+        text: `${one.name} ${failure.text}`,
+        isBlind: servesBlind(one, subject),
+      };
+  }
+  return ready.length > 0 && ready.length === own.length ? null : gap;
+}
+
+function failuresOf({ report, usesFile }: NewMonitor): Failure[] {
   if (report?.ready !== true) {
     const text = 'does not report through its Lease that it is ready; see its log';
     return [{ subject: 'Lease', size: 1, text, isReachedBy: () => true }];
@@ -99,7 +130,7 @@ function failuresOf(report: LeaseReport | null): Failure[] {
   const { caches } = report.reach ?? {};
   return [
     ...(caches === undefined ? [] : cacheFailures(caches)),
-    ...trafficOpsFailures(report),
+    ...sourceFailures(report, usesFile ? 'the CDN file' : 'Traffic Ops'),
     ...siteFailures(report),
   ];
 }
@@ -124,7 +155,7 @@ function cacheFailures(caches: CacheReach): Failure[] {
 const trafficOpsProblemOf = ({ reach, trafficOpsProblem }: LeaseReport): string | null =>
   reach === undefined ? trafficOpsProblem || null : reach.trafficOpsProblem;
 
-function trafficOpsFailures(report: LeaseReport): Failure[] {
+function sourceFailures(report: LeaseReport, source: string): Failure[] {
   const problem = trafficOpsProblemOf(report);
   if (problem === null) return [];
   const isRejected = report.reach?.isSnapshotRejected === true;
@@ -134,7 +165,7 @@ function trafficOpsFailures(report: LeaseReport): Failure[] {
       : trafficOpsProblemOf(old) === null || old.reach?.isSnapshotRejected === true;
   // A monitor that gets a snapshot and rejects it reaches more than one that gets none.
   const size = isRejected ? 1 : 2;
-  return [{ subject: 'Traffic Ops', size, text: `cannot use Traffic Ops (${problem})`, isReachedBy }];
+  return [{ subject: 'source', size, text: `cannot use ${source} (${problem})`, isReachedBy }];
 }
 
 function siteFailures({ site }: LeaseReport): Failure[] {
@@ -156,26 +187,28 @@ function siteFailures({ site }: LeaseReport): Failure[] {
   return [{ subject: 'certificate', size: 1, text, isReachedBy }, ...others];
 }
 
-/** Replaces the lost report of a stopped monitor. It reaches everything that `report` tries to reach. */
-export function flawless(report: LeaseReport): LeaseReport {
+/** Returns the monitor as if its Traffic Ops or CDN file worked. */
+export function withWorkingSource({ report, ...monitor }: OldMonitor): OldMonitor {
+  const reach = report.reach && { reach: { ...report.reach, trafficOpsProblem: null } };
+  return { ...monitor, report: { ...report, trafficOpsProblem: '', ...reach } };
+}
+
+/** Replaces a monitor whose report is lost. The result reaches everything that this one tries to reach. */
+export function flawless({ report, ...monitor }: OldMonitor): OldMonitor {
   const { reach, site } = report;
-  return {
-    ...report,
-    trafficOpsProblem: '',
-    unreachable: [],
-    ...(reach && {
-      reach: {
-        ...reach,
-        trafficOpsProblem: null,
-        caches: { ...reach.caches, answering: 1, missedCachegroups: [] },
-      },
-    }),
-    ...(site && {
-      site: {
-        ...site,
-        certificateProblem: null,
-        others: site.others.map((one) => ({ ...one, state: 'reachable' })),
-      },
-    }),
-  };
+  return withWorkingSource({
+    ...monitor,
+    report: {
+      ...report,
+      unreachable: [],
+      ...(reach && { reach: { ...reach, caches: { ...reach.caches, answering: 1, missedCachegroups: [] } } }),
+      ...(site && {
+        site: {
+          ...site,
+          certificateProblem: null,
+          others: site.others.map((one) => ({ ...one, state: 'reachable' })),
+        },
+      }),
+    },
+  });
 }

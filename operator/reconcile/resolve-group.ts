@@ -1,6 +1,10 @@
 import { type CachegroupName, groupName } from '../../common/ids.ts';
 import type { Stored } from '../../common/kube/objects.ts';
-import type { TrafficMonitorGroup, TrafficMonitorGroupSpec } from '../api/v1alpha1/trafficmonitorgroup.ts';
+import type {
+  Stall,
+  TrafficMonitorGroup,
+  TrafficMonitorGroupSpec,
+} from '../api/v1alpha1/trafficmonitorgroup.ts';
 import type { GroupFacts } from '../planning/group-facts.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { MONITOR_LEASE_MS } from '../resources/manifests.ts';
@@ -17,6 +21,8 @@ export interface ResolvedGroup {
   readonly isForced: boolean;
   /** The reason of its condition `Stalled`, or null if that is not true. */
   readonly stalledReason: string | null;
+  /** The value of `status.stall`. */
+  readonly stall: Stall | null;
   /** Its status reports a handover. */
   readonly isHandingOver: boolean;
   /** Deleted in the foreground: Kubernetes first deletes all objects that belong to it, even new ones. */
@@ -40,10 +46,11 @@ const PROGRESS_DEADLINE_SECONDS = 600;
 export function resolveGroup(
   { metadata, spec, status }: Stored<TrafficMonitorGroup>,
   settings: OperatorSettings,
+  isDropped = false,
 ): ResolvedGroup {
   const trafficOps = accessOf(spec, settings);
   const { deletionTimestamp } = metadata;
-  const isLeaving = deletionTimestamp !== undefined || isRetired({ metadata });
+  const isLeaving = deletionTimestamp !== undefined || isRetired({ metadata }) || isDropped;
   const reasonOf = (type: string): string | null =>
     status?.conditions?.find((one) => one.type === type && one.status === 'True')?.reason ?? null;
   return {
@@ -81,6 +88,8 @@ export function resolveGroup(
         ...(spec.monitorConfig && { config: spec.monitorConfig }),
       },
       site: settings.site,
+      https: settings.https,
+      volume: settings.volume,
       resources: spec.resources ?? null,
       podTemplate:
         spec.podTemplate === undefined && Object.keys(settings.commonLabels).length === 0
@@ -99,6 +108,7 @@ export function resolveGroup(
     deletedMs: deletionTimestamp === undefined ? null : Date.parse(deletionTimestamp),
     isForced: spec.forceRollout === true,
     stalledReason: reasonOf('Stalled'),
+    stall: status?.stall ?? null,
     isHandingOver: reasonOf('Progressing') === 'HandingOver',
     isForegroundDeleted: metadata.finalizers?.includes('foregroundDeletion') === true,
     wasOnDuty: status?.onDuty ?? true,

@@ -32,6 +32,18 @@ const cases: readonly (readonly [what: string, Partial<ConditionFacts>, conditio
     'Ready UpToDate',
     /./,
   ],
+  [
+    'its CDN file is missing',
+    { trafficOps: { ...well.trafficOps, isFile: true, isMissing: true, problem: 'it does not exist' } },
+    'Degraded SourceMissing, Stalled SourceMissing',
+    /does not exist, or name another ConfigMap/,
+  ],
+  [
+    'it is stalled while Helm replaces the operator',
+    { ...second(typo), awaitsRelease: true },
+    'Degraded MonitorsDown, Reconciling Stalled, Stalled PodCannotStart',
+    /tm:typo/,
+  ],
   ['a monitor starts', second(starting), 'Reconciling Starting', /tm-a-1/],
   ['a pod is not ready', second({ isPodReady: false }), 'Reconciling MonitorsNotReady', /tm-a-1/],
   ['pods are replaced', { rollingOut: true, idleMs: 599_000 }, 'Reconciling RollingOut', /one by one/],

@@ -19,6 +19,11 @@ export interface RolloutFacts {
   readonly wait: Wait | null;
   /** An eviction fails for another reason than an exhausted disruption budget. */
   readonly isEvictionRefused: boolean;
+  /**
+   * A rollback would end a stall without a new generation. Helm and Flux would read the old status and give up, unless
+   * `Reconciling` is true too.
+   */
+  readonly awaitsRelease?: boolean;
 }
 
 type Basis = Pick<Findings, 'Progressing' | 'Degraded'>;
@@ -27,7 +32,7 @@ type Basis = Pick<Findings, 'Progressing' | 'Degraded'>;
 const REFUSAL_MS = 10_000;
 
 /** The reasons of `Degraded` that no amount of waiting fixes. */
-const BLOCKING: ReadonlySet<string> = new Set(['ApplyFailed', 'NoSnapshot']);
+const BLOCKING: ReadonlySet<string> = new Set(['ApplyFailed', 'NoSnapshot', 'SourceMissing']);
 
 /** The reasons of `Stalled` that last until the rollout makes progress. */
 const TIMED_OUT: ReadonlySet<string> = new Set([
@@ -38,7 +43,7 @@ const TIMED_OUT: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns the conditions that Helm, Flux and others read with kstatus. At most one of the three is true.
+ * Returns the conditions that Helm, Flux and others read with kstatus.
  * A rollout that has timed out also makes the group `Degraded`.
  */
 export function rolloutConditions(
@@ -57,7 +62,7 @@ export function rolloutConditions(
     Reconciling:
       stalled === null
         ? (work ?? finding('False', 'Settled', 'the operator has nothing to do'))
-        : finding('False', 'Stalled', 'see the condition Stalled'),
+        : finding(facts.awaitsRelease ? 'True' : 'False', 'Stalled', 'see the condition Stalled'),
     Stalled: stalled ?? finding('False', 'AsExpected', 'nothing is known to block the group'),
   };
 }
@@ -129,6 +134,7 @@ export function lastProgressMs(
   const isSameRollout =
     isUnfinished(before) &&
     before.observedGeneration === now.observedGeneration &&
+    before.retired === now.retired &&
     before.operatorSettingsHash === now.operatorSettingsHash;
   const hasAdvanced =
     (now.updatedReplicas ?? 0) > (before.updatedReplicas ?? 0) ||

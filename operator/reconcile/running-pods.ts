@@ -2,7 +2,15 @@ import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
 import { isReady, type PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
-import { groupObjectName, memberName, parseMemberName } from '../resources/names.ts';
+import {
+  groupObjectName,
+  memberName,
+  parseMemberName,
+  REVISION_LABEL,
+  rolloutRecordName,
+  templateHashOf,
+} from '../resources/names.ts';
+import { type RolloutRecord, readRolloutRecord } from './rollout-record.ts';
 
 /** The StatefulSet of a group, and its pods. */
 export interface RunningPods {
@@ -12,6 +20,8 @@ export interface RunningPods {
   readonly pods: readonly Stored<PodObject>[];
   /** The group's ServiceAccount, if it exists. */
   readonly account?: Stored<KubeObject> | undefined;
+  /** Undefined until the first change of a template that runs. */
+  readonly record?: RolloutRecord | undefined;
 }
 
 export function runningPods(
@@ -24,6 +34,7 @@ export function runningPods(
   return {
     live,
     account: cluster.storeOf('ServiceAccount').get(key),
+    record: readRolloutRecord(cluster.storeOf('ConfigMap').get(`${namespace}/${rolloutRecordName(name)}`)),
     pods: Array.from({ length: replicas }, (_, ordinal) =>
       cluster.pods.get(`${namespace}/${memberName(name, ordinal)}`),
     ).filter((pod) => pod !== undefined),
@@ -48,10 +59,39 @@ export interface StatefulSetFacts {
 export const isObserved = ({ metadata, status }: StatefulSetFacts): boolean =>
   (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
 
+/** Returns the record of a rollout whose template is not accepted yet, or null. */
+export const pendingRollout = ({ record }: Pick<RunningPods, 'record'>): RolloutRecord | null =>
+  record === undefined || record.wanted === templateHashOf(record.lastGood.template) ? null : record;
+
+/** Returns true while a pending rollout gives a pod the wanted template. */
+export const isReplacing = (running: RunningPods): boolean =>
+  Object.keys(pendingRollout(running)?.replacing ?? {}).length > 0;
+
+/** Returns true if a pod has the template that a pending rollout falls back on. */
+export function isLastGood(pod: PodObject, running: RunningPods): boolean {
+  const rollout = pendingRollout(running);
+  return rollout !== null && templateHashOf(pod) === templateHashOf(rollout.lastGood.template);
+}
+
 /** Returns true if a pod has to be replaced: its template has changed, or its token has become invalid. */
-export const isOutdated = (pod: Stored<PodObject>, running: RunningPods): boolean =>
-  pod.metadata.labels?.['controller-revision-hash'] !==
-    (running.live as StatefulSetFacts | undefined)?.status?.updateRevision || hasStaleToken(pod, running);
+export function isOutdated(pod: Stored<PodObject>, running: RunningPods): boolean {
+  if (hasStaleToken(pod, running)) return true;
+  const rollout = pendingRollout(running);
+  if (rollout !== null) return templateHashOf(pod) !== rollout.wanted;
+  const set: StatefulSetFacts | undefined = running.live;
+  return pod.metadata.labels?.[REVISION_LABEL] !== set?.status?.updateRevision;
+}
+
+/** Returns the members whose pod is missing or being deleted. */
+export function absentMembers({ live, pods }: RunningPods): string[] {
+  const present = pods.flatMap(({ metadata }) =>
+    metadata.deletionTimestamp === undefined ? metadata.name : [],
+  );
+  return Array.from(
+    { length: replicasOf(live ?? {}) },
+    (_, ordinal) => `${live?.metadata.name}-${ordinal}`,
+  ).filter((name) => !present.includes(name));
+}
 
 /**
  * Returns true if a pod is older than its ServiceAccount. Its token names the deleted account, so the API
@@ -65,6 +105,7 @@ export function hasStaleToken({ metadata, spec }: Stored<PodObject>, { account }
 /** Returns true if pods still have to be replaced after a change. */
 export function isRollingOut(running: RunningPods): boolean {
   const { live, pods } = running;
+  if (pendingRollout(running) !== null) return true;
   return live !== undefined && (!isObserved(live) || pods.some((pod) => isOutdated(pod, running)));
 }
 

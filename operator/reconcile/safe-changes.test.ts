@@ -137,6 +137,21 @@ describe('a group that is leaving', () => {
     assert.equal(writes('a')[0], 'DELETE');
   });
 
+  it('stays while its only pod is recreated, also under a new operator', async (t) => {
+    const { monitor, after, writes, resultOf, want, restart, storeOf } = await renamed(t, retired);
+    for (const name of ['tm-b-0', 'tm-b-1']) monitor(name, 'ready', noLogin);
+    await after(1, 'a');
+    monitor('tm-a-0', 'starting', { ...noLogin, ready: false });
+    await after(LASTING_MS, 'a');
+    want('a', { replicas: 1 }, { ...retired, stall: resultOf('a')?.stall ?? null });
+    restart();
+    await after(1, 'a');
+    assert.deepEqual([resultOf('a')?.wait?.stalledReason, writes('a')], ['SuccessorReachesLess', []]);
+    assert.partialDeepStrictEqual(storeOf('PodDisruptionBudget').get('cdn/tm-a'), {
+      spec: { maxUnavailable: 0 },
+    });
+  });
+
   it('is no longer retired when its only successor is deleted', async (t) => {
     const { after, want, stored } = await renamed(t, retired);
     want('b', { replicas: 2 }, deleted(0));

@@ -141,6 +141,7 @@ export class SnapshotKeeper {
       acceptedAt,
       lastingProblem,
       ...(cdnFile && { isFile: true }),
+      ...(this.status?.isFileMissing && { isMissing: true }),
     };
     if (this.#connectProblem !== null)
       return { ...common, reachable: false, problem: this.#connectProblem, isHeldBack: false };
@@ -276,7 +277,7 @@ function recovered(
     return { documents, gzipped };
   } catch (error) {
     log.warning(
-      `the snapshot saved in ConfigMaps cannot be used: ${messageOf(error)}; waiting for Traffic Ops`,
+      `the snapshot saved in ConfigMaps cannot be used: ${messageOf(error)}; waiting for a new one`,
     );
     return null;
   }

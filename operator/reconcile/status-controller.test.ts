@@ -10,7 +10,7 @@ import { pathOf } from './testing/groups-on-fake.ts';
 async function reporting(t: TestContext, sites?: Parameters<typeof cdnOnFake>[1]) {
   const ground = await cdnOnFake(t, sites);
   const { server, context, cdns } = ground;
-  const groups = { resultOf: () => ({ version: '', error: null, wait: null }) };
+  const groups = { resultOf: () => ({ version: '', error: null, wait: null, stall: null }) };
   const controller = new StatusController(context, cdns, groups);
   const reconcile = (name: string) => controller.reconcile(`cdn/${name}`, t.signal);
   /** Returns the status on the API server. The watch never reports it. */

@@ -16,8 +16,9 @@ import { CONFLICT_MS, EvictionRefusedError, type Outcome } from './controller.ts
 import { buildConditions, type ConditionFacts } from './group-conditions.ts';
 import type { ApplyResult, GroupController } from './group-controller.ts';
 import { type MemberFacts, MemberInspector } from './member-facts.ts';
-import { listReports, type OperatorContext } from './operator-context.ts';
-import { type ResolvedGroup, resolveGroup, specVersion } from './resolve-group.ts';
+import { groupOf, listReports, type OperatorContext } from './operator-context.ts';
+import { wantedSettings } from './release-lists.ts';
+import { type ResolvedGroup, specVersion } from './resolve-group.ts';
 import { idleLimitMs, isUnfinished, lastProgressMs } from './rollout-conditions.ts';
 import {
   countUpToDate,
@@ -113,7 +114,7 @@ export class StatusController {
   /** Returns the ms until the status must be recomputed even without events, or null. */
   async #report(resource: Stored<TrafficMonitorGroup>, signal: AbortSignal): Promise<number | null> {
     const { cluster, settings, metrics, liveness, nowMs, wallMs } = this.#context;
-    const group = resolveGroup(resource, settings);
+    const group = groupOf(this.#context, resource);
     const view = this.#cdns.viewOf(group.plan.cdn);
     const result = this.#groups.resultOf(group);
     // Until a change is planned and written, the old monitors would look up to date. Both steps queue the group.
@@ -129,7 +130,9 @@ export class StatusController {
     const fields = this.#fieldsOf(inputs);
     const progressMs = lastProgressMs(current, fields) ?? wallMs();
     const facts = this.#factsOf(inputs, before, wallMs() - progressMs);
-    const findings = buildConditions(facts);
+    const wanted = wantedSettings(resource, cluster.groupLists.values());
+    const awaitsRelease = wanted !== undefined && (wanted !== settings.hash || fields.retired === true);
+    const findings = buildConditions({ ...facts, awaitsRelease });
     const conditions = updateConditions(before, findings, { generation: group.generation, nowMs: wallMs() });
     const lastProgressTime = isUnfinished({ conditions }) ? statusTime(progressMs) : current.lastProgressTime;
     metrics.group(keyOf(resource), group.plan.name, {
@@ -147,7 +150,9 @@ export class StatusController {
     return earliest([
       ...members.map(({ requeueAfterMs }) => requeueAfterMs),
       applyingMs(facts, view, this.#context),
-      findings.Reconciling.status === 'True' ? idleLimitMs(facts) - facts.idleMs : null,
+      findings.Reconciling.status === 'True' && findings.Stalled.status !== 'True'
+        ? idleLimitMs(facts) - facts.idleMs
+        : null,
     ]);
   }
 
@@ -159,7 +164,7 @@ export class StatusController {
   }
 
   /** The status without the conditions. */
-  #fieldsOf({ group, view, running, members, site }: StatusInputs) {
+  #fieldsOf({ group, view, result, running, members, site }: StatusInputs) {
     const { hash } = this.#context.settings;
     const { plan } = group;
     const revision = this.#revisionOf(group, view);
@@ -180,6 +185,8 @@ export class StatusController {
       handovers: handoversOf(group, view),
       failovers: failoversOf(group, view),
       members: this.#memberStatuses(plan.namespace, members),
+      ...(group.state === 'leaving' && group.deletedMs === null && { retired: true }),
+      ...(result.stall && { stall: result.stall }),
       ...siteField(site),
     } satisfies TrafficMonitorGroupStatus;
   }

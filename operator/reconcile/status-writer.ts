@@ -9,7 +9,13 @@ import type { OperatorContext } from './operator-context.ts';
 type Group = Stored<TrafficMonitorGroup>;
 
 /** A merge patch removes only the fields that it sets to null. */
-const OPTIONAL_FIELDS = { farthestCachegroup: null, operatorSettingsHash: null, site: null };
+const OPTIONAL_FIELDS = {
+  farthestCachegroup: null,
+  operatorSettingsHash: null,
+  retired: null,
+  site: null,
+  stall: null,
+};
 
 interface Written {
   /** The version in the cache at the time of the write. */

@@ -5,11 +5,11 @@ import { Store } from '../../common/kube/store.ts';
 import { fakeApi, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
-import { groupConfigMap, statefulSet } from '../resources/manifests.ts';
-import { opsCfg } from '../resources/monitor-files.ts';
+import { groupConfigMap, role, statefulSet } from '../resources/manifests.ts';
+import { monitorCfg, opsCfg } from '../resources/monitor-files.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
 import { readSettings } from '../settings.ts';
-import { allowedAccess, checkSecretAllows, oldOpsCfg } from './traffic-ops-access.ts';
+import { allowedAccess, checkSecretAllows, filesInUse } from './traffic-ops-access.ts';
 
 const settings = readSettings({
   NAMESPACE,
@@ -112,9 +112,21 @@ test('damaged objects allow nothing', () => {
   assert.equal(allowedAccess({ settings, cluster }, theirs), null);
 });
 
-test('traffic_ops.cfg stays in the ConfigMap as it is while pods of an earlier release read it', () => {
-  assert.equal(oldOpsCfg(running([theirs], asBefore), foreign), opsCfg(theirs));
-  assert.equal(oldOpsCfg(running([theirs]), foreign), undefined);
+test('the cfg files stay in the ConfigMap as they are while pods of an earlier release read them', () => {
+  assert.deepEqual(filesInUse(running([theirs], asBefore), foreign).oldFiles, {
+    'traffic_ops.cfg': opsCfg(theirs),
+    'traffic_monitor.cfg': monitorCfg(theirs),
+  });
+  assert.deepEqual(filesInUse(running([theirs]), foreign).oldFiles, {});
+});
+
+test('monitors may read their CDN file until they are replaced', () => {
+  const reading = (cdnConfigMap: string) => ({
+    ...theirs,
+    trafficOps: { ...theirs.trafficOps, cdnConfigMap },
+  });
+  const { cdnConfigMaps } = filesInUse(running([reading('old')]), theirs);
+  assert.deepEqual(role(reading('new'), cdnConfigMaps).rules?.[0]?.resourceNames?.slice(1), ['new', 'old']);
 });
 
 /** Checks against the Secret `theirs`, which has this key `url`. */

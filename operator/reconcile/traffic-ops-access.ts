@@ -16,10 +16,10 @@ import { withoutCredentials } from '../../common/url-credentials.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
-import { ACCESS_ANNOTATION } from '../resources/manifests.ts';
+import { ACCESS_ANNOTATION, type InUse } from '../resources/manifests.ts';
 import { OPS_CFG, TLS_FILES } from '../resources/monitor-files.ts';
-import { groupObjectName } from '../resources/names.ts';
-import { CREDENTIALS_VOLUME, OPS_CFG_ANNOTATION } from '../resources/pod-template.ts';
+import { groupObjectName, type PodLike } from '../resources/names.ts';
+import { CFG_ANNOTATIONS, CREDENTIALS_VOLUME } from '../resources/pod-template.ts';
 import { TerminalError } from './controller.ts';
 import type { OperatorContext } from './operator-context.ts';
 import { runningPods } from './running-pods.ts';
@@ -73,17 +73,29 @@ function currentAccess(
   return recorded ?? accessOfPods(runningPods(cluster, place).live as Wire<V1StatefulSet> | undefined, map);
 }
 
-/**
- * Returns the ConfigMap's `traffic_ops.cfg` while pods of an earlier release still read it there, otherwise
- * undefined. It must not change: if such a pod restarts, it sends its credentials to the URL in this file.
- */
-export function oldOpsCfg(cluster: Pick<ClusterCache, 'storeOf' | 'pods'>, place: Place): string | undefined {
-  const { live, pods } = runningPods(cluster, place);
-  const template = (live as Wire<V1StatefulSet> | undefined)?.spec?.template;
-  const isRead = [...pods, ...(template === undefined ? [] : [template])].some(
-    ({ metadata }) => metadata?.annotations?.[OPS_CFG_ANNOTATION] === undefined,
+/** Returns where a pod gets its snapshots, or null for the pods of the first releases. */
+export const sourceOf = ({ metadata }: PodLike) =>
+  parsed<Partial<Pick<TrafficOpsAccess, 'url' | 'cdnConfigMap'>>>(
+    metadata?.annotations?.[CFG_ANNOTATIONS[OPS_CFG]],
   );
-  return isRead ? configMapOf(cluster, place)?.data?.[OPS_CFG] : undefined;
+
+/** Returns the files that the pods of a group read, or would read if they were recreated. These must stay as they are. */
+export function filesInUse(
+  cluster: Pick<ClusterCache, 'storeOf' | 'pods'>,
+  place: Place,
+): Required<Pick<InUse, 'oldFiles' | 'cdnConfigMaps'>> {
+  const { live, pods, record } = runningPods(cluster, place);
+  const templates = [(live as Wire<V1StatefulSet> | undefined)?.spec?.template, record?.lastGood.template];
+  const readers = [...pods, ...templates].filter((reader) => reader !== undefined);
+  const oldFiles = Object.entries(CFG_ANNOTATIONS).flatMap(([file, annotation]) => {
+    const text = configMapOf(cluster, place)?.data?.[file];
+    const isRead = readers.some(({ metadata }) => metadata?.annotations?.[annotation] === undefined);
+    return isRead && text !== undefined ? [[file, text] as const] : [];
+  });
+  return {
+    oldFiles: Object.fromEntries(oldFiles),
+    cdnConfigMaps: readers.flatMap((reader) => sourceOf(reader)?.cdnConfigMap ?? []),
+  };
 }
 
 /** Reads the access from the pod template, for ConfigMaps of earlier releases and for deleted ones. */
@@ -93,7 +105,7 @@ function accessOfPods(
 ): TrafficOpsAccess | null {
   const { metadata, spec } = set?.spec?.template ?? {};
   const cfg = parsed<Pick<TrafficOpsAccess, 'url' | 'insecure'> & { clientCertFile?: string }>(
-    metadata?.annotations?.[OPS_CFG_ANNOTATION] ?? map?.data?.[OPS_CFG],
+    metadata?.annotations?.[CFG_ANNOTATIONS[OPS_CFG]] ?? map?.data?.[OPS_CFG],
   );
   const sources = spec?.volumes?.find(({ name }) => name === CREDENTIALS_VOLUME)?.projected?.sources ?? [];
   const secretName = sources.find(({ secret }) => secret !== undefined)?.secret?.name;

@@ -1,5 +1,6 @@
 import { isJsonObject } from '../../common/json/fields.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
+import { RELEASE_LABEL } from '../resources/names.ts';
 
 /** A group from the values of the chart. The API server validates its spec. */
 export interface DesiredGroup {
@@ -84,9 +85,9 @@ export function refusalToEndCdn({ namespace, release, cdn, wanted, present }: Re
   const others = present.filter(({ spec }) => spec.cdn !== cdn);
   if (others.length > 0) {
     const names = others.map(({ name, spec }) => `${name} (${spec.cdn})`).join(', ');
-    return `no group was changed, because these groups of the release do not belong to CDN ${cdn}: ${names}. A release has only one CDN. These groups have no operator until you upgrade with the values of their CDN, or run: helm rollback ${release} -n ${namespace}`;
+    return `no group was changed, because these groups of the release do not belong to CDN ${cdn}: ${names}. A release has only one CDN. If they belong to another release, put its name into their label ${RELEASE_LABEL}. Otherwise they have no operator until you upgrade with the values of their CDN, or run: helm rollback ${release} -n ${namespace}`;
   }
   if (wanted.length > 0 || present.length === 0) return null;
-  const names = present.map(({ name }) => name).join(' ');
-  return `no group was changed, because the values have no groups: CDN ${cdn} would be left without monitors. Upgrade with all your values files. If you want no groups, delete them first: kubectl delete tmg -n ${namespace} ${names}`;
+  const names = present.map(({ name }) => name).join(', ');
+  return `no group was changed, because the values have no groups: CDN ${cdn} would be left without monitors. Upgrade with all your values files. The release has these groups: ${names}`;
 }

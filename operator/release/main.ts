@@ -27,7 +27,7 @@ const RELEASE: Program = {
 
 Runs in the Helm hooks of the chart, which set its environment variables.
 
-  apply           check the release's CDN file, if any, and create, change and retire its groups
+  apply           check the release's CDN file, if any, and create and change its groups
   wait            wait until the groups of its CDN are ready
   uninstall       delete the release's groups, unless the release is still installed
   remove          delete them without that check; for earlier charts
@@ -111,6 +111,7 @@ async function withRelease(work: (release: ReleaseGroupsOptions) => Promise<void
       cdn: required('CDN'),
       labels: readVariable(process.env, 'COMMON_LABELS'),
       owner: (['job', 'helm'] as const).find((one) => one === process.env['GROUPS_OWNER']) ?? 'earlier-chart',
+      listHash: process.env['GROUP_LIST_HASH'],
       deadlineMs: deadlineMs(),
       clock: monotonicClock,
       log,

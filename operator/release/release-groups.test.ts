@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { collectionPath } from '../../common/kube/objects.ts';
 import { type FakeApi, fakeApi } from '../../common/kube/testing/harness.ts';
 import { GROUPS } from '../kube/kinds.ts';
-import { isRetired } from '../resources/names.ts';
+import { isRetired, RELEASE_LABEL } from '../resources/names.ts';
 import type { DesiredGroup } from './desired-groups.ts';
 import { RefusedError, ReleaseGroups, type ReleaseGroupsOptions } from './release-groups.ts';
 import { impatient } from './testing/impatient-clock.ts';
@@ -53,7 +53,7 @@ const refused = (words: RegExp) => (error: unknown) =>
 const retiredIn = ({ server: { objects } }: FakeApi, name: string): boolean =>
   isRetired(objects.get(groupsPath, name) ?? {});
 
-test('groups are created, and those that are no longer wanted are retired', async (t) => {
+test('under the chart 0.3.0, groups are created, and those that are no longer wanted are retired', async (t) => {
   const fake = await installed(t, 'emea', 'amer');
   await job(fake).apply(desired('emea', 'apac'));
   assert.equal(await namesIn(fake), 'emea,amer,apac');
@@ -70,7 +70,7 @@ test('under an earlier chart, whose operator may not delete groups, the Job dele
   assert.equal(await namesIn(fake), 'emea,apac');
 });
 
-test('if Helm applies the groups, the Job only retires the others', async (t) => {
+test('if Helm applies the groups of the chart 0.3.0, the Job only retires the others', async (t) => {
   const fake = await installed(t, 'emea', 'amer');
   await job(fake, 'video', 'helm').apply(desired('emea', 'apac'));
   assert.deepEqual([await namesIn(fake), retiredIn(fake, 'amer')], ['emea,amer', true]);
@@ -131,7 +131,7 @@ test('values without groups are refused until the existing groups are deleted', 
   const fake = await installed(t, 'emea', 'amer');
   await assert.rejects(
     job(fake).apply([]),
-    refused(/have no group.* CDN video .*kubectl delete tmg -n cdn emea amer/),
+    refused(/have no group.* CDN video .*has these groups: emea, amer/),
   );
   assert.equal(await namesIn(fake), 'emea,amer');
   for (const name of ['emea', 'amer']) markDeleted(fake, name);
@@ -148,4 +148,22 @@ test('if a deleted group is wanted again but still exists, the error says why an
   assert.equal(await namesIn(fake), 'first,emea,amer');
   for (const name of ['emea', 'amer']) markDeleted(fake, name);
   await assert.rejects(job(fake).apply(desired('first')), /still exist: first\. Is the operator running\?/);
+});
+
+test('the error offers to adopt only a group of this CDN that no release has', async (t) => {
+  for (const [cdn, labels, advice] of [
+    ['video', {}, /: emea\. .*kubectl label tmg -n cdn emea \S+=my-cdn$/],
+    ['video', { [RELEASE_LABEL]: 'first' }, /: emea \(release first\)\. .* another namespace$/],
+    ['software', {}, /: emea \(CDN software\)\. .* another namespace$/],
+  ] as const) {
+    const fake = await fakeApi(t);
+    fake.server.objects.put(groupsPath, { metadata: { name: 'emea', labels }, ...{ spec: { cdn } } });
+    await assert.rejects(job(fake).apply(desired('emea')), refused(advice));
+  }
+});
+
+test("an uninstall keeps the groups of another CDN, even if they have the release's label", async (t) => {
+  const fake = await installed(t, 'emea');
+  await job(fake, 'software').remove();
+  assert.equal(await namesIn(fake), 'emea');
 });

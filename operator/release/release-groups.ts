@@ -6,7 +6,7 @@ import type { Clock } from '../../common/time.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { unsetFinalizer } from '../reconcile/finalizer.ts';
-import { RETIRED_ANNOTATION } from '../resources/names.ts';
+import { GROUP_LIST_ANNOTATION, RELEASE_LABEL, RETIRED_ANNOTATION } from '../resources/names.ts';
 import { type DesiredGroup, refusalToEndCdn } from './desired-groups.ts';
 
 export interface ReleaseGroupsOptions {
@@ -22,6 +22,8 @@ export interface ReleaseGroupsOptions {
    * `job`, but the operator may not delete groups.
    */
   readonly owner?: 'job' | 'helm' | 'earlier-chart';
+  /** The hash of the list by which the operator retires groups. Charts up to 0.3.0 leave that to the Job. */
+  readonly listHash?: string | undefined;
   /** The time limit for the whole command. */
   readonly deadlineMs: number;
   readonly clock: Clock;
@@ -37,7 +39,6 @@ type Group = Stored<TrafficMonitorGroup>;
 
 /** Field manager of the fields that the chart's values set. */
 const CHART = 'traffic-monitor-chart';
-export const RELEASE_LABEL = 'app.kubernetes.io/instance';
 const COMPARE_OPTIONS = 'argocd.argoproj.io/compare-options';
 /**
  * Argo CD may track objects by that label. It would prune the groups, which are in no manifest, and when it
@@ -66,17 +67,16 @@ export class ReleaseGroups {
   }
 
   /**
-   * Creates, changes and retires groups, so that the release has exactly these. It first tries all of them in
-   * a dry run. The operator deletes a retired group once its successors are ready; until then a rollback keeps it.
+   * Creates and changes these groups after a dry run. The release's other groups are then retired.
    *
    * @throws {RefusedError} if a group is rejected or belongs to another release, or if a CDN would lose all
    * its monitors. The error names all these groups, and no group has been changed
    */
   async apply(desired: readonly DesiredGroup[]): Promise<void> {
-    const { log, owner } = this.#options;
+    const { log, owner, listHash } = this.#options;
     const present = await this.#untilKnown();
-    this.#refuseForeign(desired, present);
     this.#refuseEnd(desired, present);
+    this.#refuseForeign(desired, present);
     const isDesired = ({ metadata }: Group): boolean => desired.some(({ name }) => name === metadata.name);
     if (owner === 'helm') for (const group of present.filter(isDesired)) await this.#leaveToHelm(group);
     else {
@@ -87,6 +87,7 @@ export class ReleaseGroups {
         log(`group ${group.name} applied`);
       }
     }
+    if (listHash !== undefined) return;
     for (const group of this.#ours(present))
       if (!isLeaving(group.metadata) && !isDesired(group)) await this.#retire(group);
   }
@@ -95,7 +96,7 @@ export class ReleaseGroups {
   async #retire({ metadata: { name, uid }, spec }: Group): Promise<void> {
     const { log, api, namespace, owner } = this.#options;
     if (owner === 'earlier-chart') {
-      await api.delete(GROUPS, { namespace, name });
+      await api.delete(GROUPS, { namespace, name }, { preconditions: { uid } });
       return log(`group ${name} deleted: its monitors stop when other groups poll its cachegroups`);
     }
     // With the uid, a group that the operator has just deleted is not created again.
@@ -137,10 +138,12 @@ export class ReleaseGroups {
     const present = await this.#list();
     if (present === null) return log('the API server knows no TrafficMonitorGroups: nothing to remove');
     const ours = this.#ours(present);
-    for (const { metadata } of ours) {
-      await ignoringGone(api.delete(GROUPS, { namespace, name: metadata.name }));
-      log(`group ${metadata.name} deleted`);
+    for (const { name, uid } of ours.map(({ metadata }) => metadata)) {
+      await ignoringGone(api.delete(GROUPS, { namespace, name }, { preconditions: { uid } }));
+      log(`group ${name} deleted`);
     }
+    for (const { metadata, spec } of this.#labelled(present).filter((group) => !this.#isOfCdn(group)))
+      log(`group ${metadata.name} kept: it has this release's label, but belongs to CDN ${spec.cdn}`);
     const others = present.filter((group) => this.#isOfCdn(group) && !ours.includes(group));
     if (others.length > 0) {
       log(
@@ -193,7 +196,12 @@ export class ReleaseGroups {
     }
   }
 
+  /** Returns the only groups that the release may change or delete. Anyone can set the label, but the CDN is immutable. */
   #ours(groups: readonly Group[]): Group[] {
+    return this.#labelled(groups).filter((group) => this.#isOfCdn(group));
+  }
+
+  #labelled(groups: readonly Group[]): Group[] {
     return groups.filter(({ metadata }) => metadata.labels?.[RELEASE_LABEL] === this.#options.release);
   }
 
@@ -208,13 +216,24 @@ export class ReleaseGroups {
     );
     if (foreign.length === 0) return;
     const { namespace, release } = this.#options;
+    const releaseOf = ({ metadata }: Group) => metadata.labels?.[RELEASE_LABEL];
+    const described = foreign.map((group) => {
+      const { metadata, spec } = group;
+      if (!this.#isOfCdn(group)) return `${metadata.name} (CDN ${spec.cdn})`;
+      return releaseOf(group) === undefined
+        ? metadata.name
+        : `${metadata.name} (release ${releaseOf(group)})`;
+    });
+    const remedy = foreign.every((group) => this.#isOfCdn(group) && releaseOf(group) === undefined)
+      ? `add them to the release, whose uninstall then deletes them: kubectl label tmg -n ${namespace} ${foreign.map(({ metadata }) => metadata.name).join(' ')} ${RELEASE_LABEL}=${release}`
+      : 'another namespace';
     throw new RefusedError(
-      `no group was changed, because these groups do not belong to release ${release}: ${namesOf(foreign)}. Choose other names, or add them to the release: kubectl label tmg -n ${namespace} ${foreign.map(({ metadata }) => metadata.name).join(' ')} ${RELEASE_LABEL}=${release} --overwrite`,
+      `no group was changed, because these groups do not belong to release ${release}: ${described.join(', ')}. Choose other names, or ${remedy}`,
     );
   }
 
   #refuseEnd(desired: readonly DesiredGroup[], present: readonly Group[]): void {
-    const staying = this.#ours(present).filter(({ metadata }) => !isLeaving(metadata));
+    const staying = this.#labelled(present).filter(({ metadata }) => !isLeaving(metadata));
     const reason = refusalToEndCdn({
       ...this.#options,
       wanted: desired.map(({ name }) => name),
@@ -246,7 +265,7 @@ export class ReleaseGroups {
     isDryRun: boolean,
     more: Partial<Group['metadata']> = {},
   ): Promise<void> {
-    const { api, namespace, release, cdn } = this.#options;
+    const { api, namespace, release, cdn, listHash } = this.#options;
     const labels = {
       ...this.#options.labels,
       'app.kubernetes.io/name': 'traffic-monitor',
@@ -255,7 +274,12 @@ export class ReleaseGroups {
     };
     // With these, Helm adopts the group if it becomes an object of the release.
     const adoption = { 'meta.helm.sh/release-name': release, 'meta.helm.sh/release-namespace': namespace };
-    const annotations = { ...KEPT_BY_ARGO_CD, ...adoption, ...more.annotations };
+    const annotations = {
+      ...KEPT_BY_ARGO_CD,
+      ...adoption,
+      ...(listHash && { [GROUP_LIST_ANNOTATION]: listHash }),
+      ...more.annotations,
+    };
     const metadata = { ...more, name, namespace, labels, annotations };
     const group = { metadata, spec: { ...spec, cdn } };
     // The type requires all fields, but the API server adds defaults, and validates the values.
@@ -325,6 +349,7 @@ async function ignoringGone(action: Promise<void>): Promise<void> {
   try {
     await action;
   } catch (error) {
-    if (!isNotFound(error)) throw error;
+    // A conflict means that another group has taken its name.
+    if (!isNotFound(error) && !isConflict(error)) throw error;
   }
 }

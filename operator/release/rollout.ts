@@ -121,7 +121,7 @@ function toPending({ metadata, status = {} }: TrafficMonitorGroup, settingsHash:
     return { name, state: 'rolling-out', reason: 'NotObserved', message };
   }
   // Only its successors can hold up a retired group. Its own problems end with it.
-  if (isRetired({ metadata }) && ready.reason !== 'SuccessorReachesLess') {
+  if ((status.retired || isRetired({ metadata })) && ready.reason !== 'SuccessorReachesLess') {
     const progressing = conditionOf('Progressing');
     const message = progressing?.reason === 'HandingOver' ? progressing.message : 'the group is retired';
     return { name, state: 'rolling-out', reason: 'HandingOver', message, lastProgressTime };

@@ -4,7 +4,7 @@ import { collectionPath } from '../../common/kube/objects.ts';
 import { type FakeApi, fakeApi } from '../../common/kube/testing/harness.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { FINALIZER } from '../reconcile/finalizer.ts';
-import { RELEASE_LABEL } from './release-groups.ts';
+import { RELEASE_LABEL } from '../resources/names.ts';
 import { impatient } from './testing/impatient-clock.ts';
 import { CRDS, DEPLOYMENTS, uninstall } from './uninstall.ts';
 
@@ -59,7 +59,7 @@ function holdGroups({ server }: FakeApi, conflicts = 0): void {
 test("groups and CRD stay while the release's operator exists, whatever its name is", async (t) => {
   const fake = await cluster(t);
   putDeployment(fake, 'traffic-monitor-operator', 'my-cdn');
-  assert.match((await run(fake, true)).log, /^kept all groups: .* any-name exists.* kubectl delete tmg/);
+  assert.match((await run(fake, true)).log, /^kept all groups: .* any-name exists\. No action is needed$/);
   assert.ok(emeaIn(fake) !== undefined && hasCrd(fake));
 });
 
@@ -107,7 +107,7 @@ test('the CRD is deleted only if the cluster has no other groups', async (t) => 
   const fake = await cluster(t);
   const everywhere = collectionPath(GROUPS, undefined);
   putGroup(fake, 'amer', 'other', everywhere);
-  assert.match((await run(fake, true)).log, /kept the CRD, because these groups use it: cdn\/amer\./);
+  assert.match((await run(fake, true)).log, /kept the CRD, because these groups use it: cdn\/amer$/);
   assert.ok(hasCrd(fake));
   fake.server.objects.remove(everywhere, 'amer');
   await run(fake, true);

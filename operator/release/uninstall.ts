@@ -2,7 +2,8 @@ import { isNotFound } from '../../common/kube/api-error.ts';
 import type { KubeObject, ResourceKind } from '../../common/kube/objects.ts';
 import { messageOf } from '../../common/log.ts';
 import { GROUPS, namespaced } from '../kube/kinds.ts';
-import { RELEASE_LABEL, ReleaseGroups, type ReleaseGroupsOptions } from './release-groups.ts';
+import { RELEASE_LABEL } from '../resources/names.ts';
+import { ReleaseGroups, type ReleaseGroupsOptions } from './release-groups.ts';
 
 export interface UninstallOptions extends ReleaseGroupsOptions {
   readonly shouldDeleteCrd: boolean;
@@ -30,18 +31,18 @@ const CRD_NAME = 'trafficmonitorgroups.trafficcontrol.cdn';
  * @throws {Error} that says how to delete the remaining groups
  */
 export async function uninstall(options: UninstallOptions): Promise<void> {
-  const { namespace, release, log } = options;
+  const { namespace, release, cdn, log } = options;
   try {
     const operator = await findOperator(options);
     if (operator !== null) {
       return log(
-        `kept all groups: release ${release} is still installed, because Deployment ${operator} exists. No action is needed. To delete the groups, uninstall the release, or run: kubectl delete tmg -n ${namespace} -l ${RELEASE_LABEL}=${release}`,
+        `kept all groups: release ${release} is still installed, because Deployment ${operator} exists. No action is needed`,
       );
     }
     await new ReleaseGroups(options).remove();
   } catch (error) {
     throw new Error(
-      `deleting the groups of release ${release} failed: ${messageOf(error)}; the remaining groups and their monitors keep running. If the release is uninstalled, delete each of them: kubectl patch tmg NAME -n ${namespace} --type merge -p '{"metadata":{"finalizers":null}}' && kubectl delete tmg NAME -n ${namespace}`,
+      `deleting the groups of release ${release} failed: ${messageOf(error)}; the remaining groups and their monitors keep running. If the release is uninstalled, delete each of its groups whose CDN is ${cdn}: kubectl patch tmg NAME -n ${namespace} --type merge -p '{"metadata":{"finalizers":null}}' && kubectl delete tmg NAME -n ${namespace}`,
     );
   }
   if (options.shouldDeleteCrd) await deleteUnusedCrd(options);
@@ -66,9 +67,7 @@ async function deleteUnusedCrd({ api, log }: UninstallOptions): Promise<void> {
     const { items } = await api.list(GROUPS);
     if (items.length > 0) {
       const names = items.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).join(', ');
-      return log(
-        `kept the CRD, because these groups use it: ${names}. Once they are gone, run: kubectl delete crd ${CRD_NAME}`,
-      );
+      return log(`kept the CRD, because these groups use it: ${names}`);
     }
     await api.delete(CRDS, { name: CRD_NAME });
     log('CRD deleted');

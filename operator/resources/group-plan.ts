@@ -19,6 +19,10 @@ export interface GroupPlan {
   readonly monitor: MonitorParameters;
   /** Null if the CDN is not shared with other sites. */
   readonly site: SiteParameters | null;
+  /** Absent if routers use only HTTP. */
+  readonly https?: HttpsParameters | undefined;
+  /** Absent if a monitor's history and backups end with its pod. */
+  readonly volume?: VolumeParameters | undefined;
   readonly resources: Readonly<Record<string, unknown>> | null;
   /** Strategic-merge overrides, or null for none. */
   readonly podTemplate: PodTemplateOverrides | null;
@@ -31,6 +35,19 @@ export interface GroupPlan {
    * all clients may.
    */
   readonly networkPolicySources?: readonly Wire<V1NetworkPolicyPeer>[];
+}
+
+export interface HttpsParameters {
+  /** A Secret in the same namespace with the keys `tls.crt` and `tls.key`. */
+  readonly secretName: string;
+  /** The node port in the routers' Service. */
+  readonly nodePort?: number;
+}
+
+export interface VolumeParameters {
+  readonly size: string;
+  /** Absent for the cluster's default class, and empty for volumes without a class. */
+  readonly storageClassName?: string;
 }
 
 export interface SiteParameters {

@@ -166,7 +166,7 @@ test('the cluster autoscaler may remove nodes with monitors, unless an override 
   const usual = annotationsOf(groupPlan());
   const local = (podSpecOf().volumes ?? []).filter(({ emptyDir, hostPath }) => emptyDir ?? hostPath);
   assert.equal(usual[key], local.map(({ name }) => name).join());
-  const annotations = { [key]: 'state,scratch', 'trafficcontrol.cdn/config-hash': 'none' };
+  const annotations = { [key]: 'state,scratch', 'trafficcontrol.cdn/traffic-monitor-cfg': 'none' };
   const changed = groupPlan({ podTemplate: { labels: {}, annotations, spec: {} } });
   assert.deepEqual(annotationsOf(changed), { ...usual, [key]: 'state,scratch' });
 });

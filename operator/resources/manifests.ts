@@ -2,6 +2,7 @@ import type {
   V1ConfigMap,
   V1Lease,
   V1NetworkPolicy,
+  V1PersistentVolumeClaim,
   V1PolicyRule,
   V1Role,
   V1RoleBinding,
@@ -11,8 +12,15 @@ import type {
 import { type AssignmentDocument, encodeAssignment } from '../../common/assignment/document.ts';
 import type { KubeObject } from '../../common/kube/objects.ts';
 import type { Wire } from '../kube/wire.ts';
-import type { GroupPlan } from './group-plan.ts';
-import { ASSIGNMENT_FILE, HTTP_PORT, MONITOR_CFG, monitorCfg, OPS_CFG, SITE_PORT } from './monitor-files.ts';
+import type { GroupPlan, VolumeParameters } from './group-plan.ts';
+import {
+  ASSIGNMENT_FILE,
+  HTTP_PORT,
+  HTTPS_PORT,
+  MONITOR_CFG,
+  monitorCfg,
+  SITE_PORT,
+} from './monitor-files.ts';
 import {
   cdnSelector,
   groupObjectName,
@@ -21,33 +29,45 @@ import {
   memberName,
   ownedMetadata,
 } from './names.ts';
-import { podDisruptionBudget } from './pod-disruption-budget.ts';
-import { podTemplate } from './pod-template.ts';
+import { type LeftOut, podDisruptionBudget } from './pod-disruption-budget.ts';
+import { podTemplate, STATE_VOLUME } from './pod-template.ts';
 import { groupService, headlessService } from './services.ts';
+
+/** What the running pods of a group need in addition to its plan. */
+export interface InUse {
+  /** The current number of monitors, if that is more than the plan has. */
+  readonly monitors?: number;
+  /** The cfg files that pods of earlier releases read from the ConfigMap. */
+  readonly oldFiles?: Readonly<Record<string, string>>;
+  readonly cdnConfigMaps?: readonly string[];
+  readonly unproven?: readonly LeftOut[];
+  /** Drains must spare even its only monitor. */
+  readonly isIndispensable?: boolean;
+}
 
 /**
  * All objects of a group, in creation order: the pods' dependencies come first. Without an assignment there
  * are no pods, because a monitor would not know what to poll.
- *
- * @param monitors the current number of monitors, if that is more than the plan has
- * @param oldOpsCfg see `groupConfigMap`
  */
 export function groupManifests(
   plan: GroupPlan,
   assignment: AssignmentDocument | null,
-  monitors = plan.replicas,
-  oldOpsCfg?: string,
+  inUse: InUse = {},
 ): KubeObject[] {
+  const { monitors = plan.replicas, oldFiles, cdnConfigMaps, unproven, isIndispensable } = inUse;
+  const current = { ...plan, replicas: monitors };
   return [
     serviceAccount(plan),
-    role({ ...plan, replicas: monitors }),
+    role(current, cdnConfigMaps),
     roleBinding(plan),
     ...Array.from({ length: monitors }, (_, ordinal) => memberLease(plan, ordinal)),
-    groupConfigMap(plan, assignment, oldOpsCfg),
+    groupConfigMap(plan, assignment, oldFiles),
     headlessService(plan),
     groupService(plan),
     // Groups with one monitor share a budget.
-    ...(plan.podDisruptionBudget && monitors > 1 ? [podDisruptionBudget(plan)] : []),
+    ...(plan.podDisruptionBudget && (monitors > 1 || isIndispensable)
+      ? [podDisruptionBudget(current, unproven)]
+      : []),
     ...(plan.networkPolicy ? [networkPolicy(plan)] : []),
     ...(assignment === null ? [] : [statefulSet(plan)]),
   ];
@@ -69,6 +89,18 @@ export function statefulSet(plan: GroupPlan): Wire<V1StatefulSet> {
       revisionHistoryLimit: 5,
       selector: { matchLabels: groupSelector(plan.cdn, plan.name) },
       template: podTemplate(plan),
+      ...(plan.volume && { volumeClaimTemplates: [stateClaim(plan.volume)] }),
+    },
+  };
+}
+
+function stateClaim({ size, storageClassName }: VolumeParameters): Wire<V1PersistentVolumeClaim> {
+  return {
+    metadata: { name: STATE_VOLUME },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: size } },
+      ...(storageClassName === undefined ? {} : { storageClassName }),
     },
   };
 }
@@ -78,15 +110,11 @@ export function statefulSet(plan: GroupPlan): Wire<V1StatefulSet> {
  */
 export const ACCESS_ANNOTATION = 'trafficcontrol.cdn/traffic-ops';
 
-/**
- * The ConfigMap of a group: `traffic_monitor.cfg` and, once there is one, the assignment document.
- *
- * @param oldOpsCfg `traffic_ops.cfg` for pods of earlier releases, which read it here
- */
+/** The ConfigMap of a group: a copy of `traffic_monitor.cfg` and, once there is one, the assignment document. */
 export function groupConfigMap(
   plan: GroupPlan,
   assignment: AssignmentDocument | null,
-  oldOpsCfg?: string,
+  oldFiles?: InUse['oldFiles'],
 ): Wire<V1ConfigMap> {
   return {
     apiVersion: 'v1',
@@ -96,7 +124,7 @@ export function groupConfigMap(
     }),
     data: {
       [MONITOR_CFG]: monitorCfg(plan),
-      ...(oldOpsCfg === undefined ? {} : { [OPS_CFG]: oldOpsCfg }),
+      ...oldFiles,
       ...(assignment === null ? {} : { [ASSIGNMENT_FILE]: encodeAssignment(assignment) }),
     },
   };
@@ -129,13 +157,13 @@ export function serviceAccount(plan: GroupPlan): Wire<V1ServiceAccount> {
  * All rights of a group's monitors: read the group's ConfigMap and the CDN file, and renew the group's Leases.
  * The operator creates the Leases, because RBAC cannot limit the right to create to certain names.
  */
-function monitorRules(plan: GroupPlan): Wire<V1PolicyRule>[] {
-  const { cdnConfigMap } = plan.trafficOps;
+function monitorRules(plan: GroupPlan, cdnConfigMaps: readonly string[]): Wire<V1PolicyRule>[] {
+  const files = new Set(cdnConfigMaps.concat(plan.trafficOps.cdnConfigMap ?? []));
   return [
     {
       apiGroups: [''],
       resources: ['configmaps'],
-      resourceNames: [groupObjectName(plan.name), ...(cdnConfigMap === undefined ? [] : [cdnConfigMap])],
+      resourceNames: [groupObjectName(plan.name), ...[...files].sort()],
       verbs: ['get', 'list', 'watch'],
     },
     {
@@ -148,12 +176,12 @@ function monitorRules(plan: GroupPlan): Wire<V1PolicyRule>[] {
   ];
 }
 
-export function role(plan: GroupPlan): Wire<V1Role> {
+export function role(plan: GroupPlan, cdnConfigMaps: readonly string[] = []): Wire<V1Role> {
   return {
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'Role',
     metadata: ownedMetadata(plan, groupObjectName(plan.name)),
-    rules: monitorRules(plan),
+    rules: monitorRules(plan, cdnConfigMaps),
   };
 }
 
@@ -191,7 +219,7 @@ export function networkPolicy(plan: GroupPlan): Wire<V1NetworkPolicy> {
       policyTypes: ['Ingress'],
       ingress: [
         {
-          ports: [{ protocol: 'TCP', port: HTTP_PORT }],
+          ports: [HTTP_PORT, ...(plan.https ? [HTTPS_PORT] : [])].map((port) => ({ protocol: 'TCP', port })),
           ...(sources.length === 0 ? {} : { from: [...ours, ...sources] }),
         },
         // Load balancers hide the addresses of other sites, and this port asks for a certificate.

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import type { GroupPlan, SiteParameters } from './group-plan.ts';
 import { groupObjectName } from './names.ts';
 
@@ -8,9 +7,12 @@ export const SNAPSHOT_DIR = '/etc/traffic-monitor-snapshot';
 export const STATE_DIR = '/var/lib/traffic-monitor';
 export const CREDENTIALS_DIR = '/etc/traffic-ops';
 export const SITE_TLS_DIR = '/etc/traffic-monitor-site';
+export const HTTPS_TLS_DIR = '/etc/traffic-monitor-https';
 export const HTTP_PORT = 8080;
 /** The port for other sites, with mutual TLS. */
 export const SITE_PORT = 8443;
+/** The port for routers that use HTTPS. */
+export const HTTPS_PORT = 8444;
 
 /** A monitor keeps serving this long after SIGTERM. kube-proxy and routers move away sooner. */
 export const DRAIN_MS = 8000;
@@ -75,6 +77,14 @@ const CLIENT_CERTIFICATE_KEYS = {
   clientKeyFile: `${CREDENTIALS_DIR}/${TLS_FILES.key}`,
 };
 
+const HTTPS_KEYS = {
+  httpsListener: `:${HTTPS_PORT}`,
+  // Peers, probes and Prometheus use the pod's address, which the certificate does not name.
+  httpsRedirect: false,
+  certFile: `${HTTPS_TLS_DIR}/${TLS_FILES.cert}`,
+  keyFile: `${HTTPS_TLS_DIR}/${TLS_FILES.key}`,
+};
+
 /** `traffic_ops.cfg`, without credentials: the Secret is mounted as separate files. */
 export function opsCfg(plan: GroupPlan): string {
   const { url, insecure, usesCertificate, cdnConfigMap } = plan.trafficOps;
@@ -84,12 +94,8 @@ export function opsCfg(plan: GroupPlan): string {
       : { cdnConfigMap }),
     cdnName: plan.cdn,
     httpListener: `:${HTTP_PORT}`,
+    ...(plan.https && HTTPS_KEYS),
   });
-}
-
-/** Hash of a file that a monitor reads only at its start. If it changes, the pods are replaced one by one. */
-export function configHash(plan: GroupPlan): string {
-  return createHash('sha256').update(monitorCfg(plan)).digest('hex').slice(0, 16);
 }
 
 /** Leaves out null values: for these the monitor uses its defaults. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { V1ObjectMeta, V1OwnerReference } from '@kubernetes/client-node';
 import { type CdnName, type GroupName, groupName } from '../../common/ids.ts';
-import { type KubeObject, labelValue } from '../../common/kube/objects.ts';
+import { type KubeObject, labelValue, type ObjectMeta } from '../../common/kube/objects.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
 
@@ -10,6 +10,28 @@ export const FIELD_MANAGER = 'traffic-monitor-operator';
 
 export const CDN_LABEL = 'trafficcontrol.cdn/cdn';
 export const GROUP_LABEL = 'trafficcontrol.cdn/group';
+export const RELEASE_LABEL = 'app.kubernetes.io/instance';
+
+/** Marks the ConfigMap that lists the groups of a release. Its value is the CDN. */
+export const GROUP_LIST_LABEL = 'trafficcontrol.cdn/groups-of';
+/** The hash of the list with which the chart last applied a group. */
+export const GROUP_LIST_ANNOTATION = 'trafficcontrol.cdn/group-list';
+
+/** Kubernetes' hash of a pod's template. It is known only once the StatefulSet has that template. */
+export const REVISION_LABEL = 'controller-revision-hash';
+/** The operator's hash of a pod's template. */
+export const TEMPLATE_LABEL = 'trafficcontrol.cdn/template-hash';
+
+/** A pod or a pod template. */
+export interface PodLike {
+  readonly metadata?: Pick<ObjectMeta, 'labels' | 'annotations'>;
+}
+
+/** Returns an empty string for the pods of releases up to 0.3.0. */
+export const templateHashOf = ({ metadata }: PodLike): string => metadata?.labels?.[TEMPLATE_LABEL] ?? '';
+
+export const shortHash = (value: unknown): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 
 /**
  * Marks a group that hands its cachegroups over, and that the operator deletes once its successors are ready. Unlike a
@@ -64,6 +86,9 @@ export function parseMemberName(name: string): { readonly group: GroupName; read
 
 /** The headless Service that gives pods their DNS names. No group's own Service can have this name. */
 export const headlessServiceName = (group: GroupName): string => `peers-${group}`;
+
+/** The ConfigMap with a group's last good pod template. */
+export const rolloutRecordName = (group: GroupName): string => `rollout-${groupObjectName(group)}`;
 
 /** Objects of a CDN have another prefix than those of a group: a group may have the name of its CDN. */
 const cdnObjectName = (cdn: CdnName, maxLength: number): string =>

@@ -1,4 +1,5 @@
 import type {
+  V1LabelSelectorRequirement,
   V1OwnerReference,
   V1PodDisruptionBudget,
   V1PodDisruptionBudgetSpec,
@@ -17,13 +18,22 @@ import {
   singleMonitorsBudgetName,
 } from './names.ts';
 
-/** Drains and upgrades of nodes evict only one monitor of a group at a time. */
-export function podDisruptionBudget(plan: GroupPlan): Wire<V1PodDisruptionBudget> {
+/** A label of pods that a budget does not select. They count as unavailable, and may always be evicted. */
+export type LeftOut = readonly [key: string, value: string];
+
+/** Drains and upgrades of nodes evict only one monitor of a group at a time, and never its only one. */
+export function podDisruptionBudget(
+  plan: GroupPlan,
+  leftOut: readonly LeftOut[] = [],
+): Wire<V1PodDisruptionBudget> {
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: ownedMetadata(plan, groupObjectName(plan.name)),
-    spec: { maxUnavailable: 1, ...over({ matchLabels: groupSelector(plan.cdn, plan.name) }) },
+    spec: {
+      maxUnavailable: Math.min(1, plan.replicas - 1),
+      ...over(groupSelector(plan.cdn, plan.name), without(leftOut)),
+    },
   };
 }
 
@@ -32,6 +42,7 @@ export interface SingleMonitors {
   readonly namespace: string;
   readonly owners: readonly Wire<V1OwnerReference>[];
   readonly groups: readonly GroupName[];
+  readonly leftOut?: readonly LeftOut[];
 }
 
 /**
@@ -43,6 +54,7 @@ export function singleMonitorsBudget({
   namespace,
   owners,
   groups,
+  leftOut = [],
 }: SingleMonitors): Wire<V1PodDisruptionBudget> {
   const values = groups.map(labelValue).sort();
   const maxUnavailable = Math.max(1, Math.floor(groups.length / 2));
@@ -58,18 +70,26 @@ export function singleMonitorsBudget({
     spec: {
       // Not maxUnavailable: with it Kubernetes ignores a group whose pod is gone and cannot come back.
       minAvailable: groups.length - maxUnavailable,
-      ...over({
-        matchLabels: cdnSelector(cdn),
-        matchExpressions: [{ key: GROUP_LABEL, operator: 'In', values }],
-      }),
+      ...over(cdnSelector(cdn), [{ key: GROUP_LABEL, operator: 'In', values }, ...without(leftOut)]),
     },
   };
 }
 
+type Expression = Wire<V1LabelSelectorRequirement>;
+
+/** Sorted, because a budget refuses evictions for a moment after each change. */
+const without = (leftOut: readonly LeftOut[]): Expression[] =>
+  [...Map.groupBy(leftOut.toSorted(), ([key]) => key)].map(([key, labels]) => ({
+    key,
+    operator: 'NotIn',
+    values: [...new Set(labels.map(([, value]) => value))],
+  }));
+
 const over = (
-  selector: NonNullable<Wire<V1PodDisruptionBudgetSpec>['selector']>,
+  matchLabels: Record<string, string>,
+  matchExpressions: Expression[],
 ): Wire<V1PodDisruptionBudgetSpec> => ({
-  selector,
+  selector: { matchLabels, ...(matchExpressions.length > 0 && { matchExpressions }) },
   // A pod that is not ready serves no clients, so it must not block a drain.
   unhealthyPodEvictionPolicy: 'AlwaysAllow',
 });

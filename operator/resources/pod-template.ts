@@ -13,10 +13,12 @@ import {
   ASSIGNMENT_FILE,
   CONFIG_DIR,
   CREDENTIALS_DIR,
-  configHash,
   DRAIN_MS,
   HTTP_PORT,
+  HTTPS_PORT,
+  HTTPS_TLS_DIR,
   MONITOR_CFG,
+  monitorCfg,
   OPS_CFG,
   opsCfg,
   SITE_FILES,
@@ -26,7 +28,14 @@ import {
   STATE_DIR,
   TLS_FILES,
 } from './monitor-files.ts';
-import { groupLabels, groupObjectName, groupSelector, snapshotConfigMapName } from './names.ts';
+import {
+  groupLabels,
+  groupObjectName,
+  groupSelector,
+  shortHash,
+  snapshotConfigMapName,
+  TEMPLATE_LABEL,
+} from './names.ts';
 import { SNAPSHOT_PIECES } from './snapshot-config-maps.ts';
 
 /** Name of the container. Overrides refer to it. */
@@ -36,16 +45,20 @@ const CONTAINER = 'monitor';
 export const CREDENTIALS_VOLUME = 'traffic-ops';
 
 /**
- * Annotation of pods with their `traffic_ops.cfg`. It is not in the ConfigMap, which changes before the pods: a
- * monitor that restarts in between must not send its old credentials to the new URL.
+ * The annotations of pods with their cfg files. The ConfigMap changes before the pods do, and a monitor that restarts
+ * in between must neither get unproven settings nor send its old credentials to a new URL.
  */
-export const OPS_CFG_ANNOTATION = 'trafficcontrol.cdn/traffic-ops-cfg';
+export const CFG_ANNOTATIONS = {
+  [OPS_CFG]: 'trafficcontrol.cdn/traffic-ops-cfg',
+  [MONITOR_CFG]: 'trafficcontrol.cdn/traffic-monitor-cfg',
+} as const;
 
-/** Volume with the site's certificate. Kubernetes updates its files, because it is mounted without `subPath`. */
+/** Volumes with the certificates for other sites and routers. Kubernetes updates them, because they have no `subPath`. */
 const SITE_VOLUME = 'site-tls';
+const HTTPS_VOLUME = 'https-tls';
 
-/** Volume with copies of the documents of Traffic Ops. */
-const STATE_VOLUME = 'state';
+/** Volume with the history and the backup files. */
+export const STATE_VOLUME = 'state';
 
 /**
  * The cluster autoscaler removes no node with a pod that has an emptyDir, unless this annotation names the volume. A
@@ -58,6 +71,12 @@ const defaultResources = { requests: { cpu: '200m', memory: '384Mi' }, limits: {
 
 /** The pods of a group. They meet Pod Security "restricted", unless overrides of the resource change that. */
 export function podTemplate(plan: GroupPlan): Wire<V1PodTemplateSpec> {
+  const template = withOverrides(plan);
+  const labels = { ...template.metadata?.labels, [TEMPLATE_LABEL]: shortHash(template) };
+  return { ...template, metadata: { ...template.metadata, labels } };
+}
+
+function withOverrides(plan: GroupPlan): Wire<V1PodTemplateSpec> {
   const { podTemplate: overrides } = plan;
   const template = basePodTemplate(plan);
   if (overrides === null) return template;
@@ -121,8 +140,8 @@ function basePodTemplate(plan: GroupPlan): Wire<V1PodTemplateSpec> {
 }
 
 const configAnnotations = (plan: GroupPlan): Record<string, string> => ({
-  'trafficcontrol.cdn/config-hash': configHash(plan),
-  [OPS_CFG_ANNOTATION]: opsCfg(plan),
+  [CFG_ANNOTATIONS[MONITOR_CFG]]: monitorCfg(plan),
+  [CFG_ANNOTATIONS[OPS_CFG]]: opsCfg(plan),
 });
 
 function container(plan: GroupPlan): Wire<V1Container> {
@@ -141,6 +160,7 @@ function container(plan: GroupPlan): Wire<V1Container> {
     ports: [
       { name: 'http', containerPort: HTTP_PORT, protocol: 'TCP' },
       ...(plan.site === null ? [] : [{ name: 'site', containerPort: SITE_PORT, protocol: 'TCP' }]),
+      ...(plan.https ? [{ name: 'https', containerPort: HTTPS_PORT, protocol: 'TCP' }] : []),
     ],
     // The condition of the group shows the last line of a monitor that does not start.
     terminationMessagePolicy: 'FallbackToLogsOnError',
@@ -171,6 +191,7 @@ function container(plan: GroupPlan): Wire<V1Container> {
         ? []
         : [{ name: CREDENTIALS_VOLUME, mountPath: CREDENTIALS_DIR, readOnly: true }]),
       ...(plan.site === null ? [] : [{ name: SITE_VOLUME, mountPath: SITE_TLS_DIR, readOnly: true }]),
+      ...(plan.https ? [{ name: HTTPS_VOLUME, mountPath: HTTPS_TLS_DIR, readOnly: true }] : []),
     ],
   };
 }
@@ -183,29 +204,41 @@ function environment({ ca }: TrafficOpsAccess): Wire<V1EnvVar>[] {
   ];
 }
 
-function volumes({ name, cdn, trafficOps, site }: GroupPlan): Wire<V1Volume>[] {
+function volumes({ name, cdn, trafficOps, site, https, volume }: GroupPlan): Wire<V1Volume>[] {
   // The maximum number of pieces, so that pods are not replaced when the snapshot grows.
   const pieces = Array.from({ length: SNAPSHOT_PIECES }, (_, piece) => ({
     configMap: { name: snapshotConfigMapName(cdn, piece), optional: true },
   }));
-  // With named keys, a Secret that lacks one keeps the pod from starting, and an event says which.
-  const items = Object.values(SITE_FILES).map((key) => ({ key, path: key }));
   const sources = credentials(trafficOps);
   return [
     { name: 'config', projected: { sources: configFiles(name) } },
     { name: 'snapshot', projected: { sources: pieces } },
-    { name: STATE_VOLUME, emptyDir: {} },
+    // The StatefulSet adds the volume of a claim.
+    ...(volume ? [] : [{ name: STATE_VOLUME, emptyDir: {} }]),
     ...(sources.length === 0 ? [] : [{ name: CREDENTIALS_VOLUME, projected: { sources } }]),
-    ...(site === null ? [] : [{ name: SITE_VOLUME, secret: { secretName: site.tlsSecret, items } }]),
+    ...(site === null ? [] : [secretVolume(SITE_VOLUME, site.tlsSecret, SITE_FILES)]),
+    ...(https ? [secretVolume(HTTPS_VOLUME, https.secretName, TLS_FILES)] : []),
   ];
 }
 
+/** With named keys, a Secret that lacks one keeps the pod from starting, and an event says which. */
+const secretVolume = (
+  name: string,
+  secretName: string,
+  files: Readonly<Record<string, string>>,
+): Wire<V1Volume> => ({
+  name,
+  secret: { secretName, items: Object.values(files).map((key) => ({ key, path: key })) },
+});
+
 function configFiles(group: GroupName): Wire<V1VolumeProjection>[] {
-  const items = [MONITOR_CFG, ASSIGNMENT_FILE].map((key) => ({ key, path: key }));
-  const fieldPath = `metadata.annotations['${OPS_CFG_ANNOTATION}']`;
+  const items = Object.entries(CFG_ANNOTATIONS).map(([path, annotation]) => ({
+    path,
+    fieldRef: { fieldPath: `metadata.annotations['${annotation}']` },
+  }));
   return [
-    { configMap: { name: groupObjectName(group), items } },
-    { downwardAPI: { items: [{ path: OPS_CFG, fieldRef: { fieldPath } }] } },
+    { configMap: { name: groupObjectName(group), items: [{ key: ASSIGNMENT_FILE, path: ASSIGNMENT_FILE }] } },
+    { downwardAPI: { items } },
   ];
 }
 

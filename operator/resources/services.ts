@@ -1,7 +1,7 @@
 import type { V1OwnerReference, V1Service, V1ServiceSpec } from '@kubernetes/client-node';
 import type { CdnName } from '../../common/ids.ts';
 import type { Wire } from '../kube/wire.ts';
-import type { GroupPlan, ServiceParameters } from './group-plan.ts';
+import type { GroupPlan, HttpsParameters, ServiceParameters } from './group-plan.ts';
 import { HTTP_PORT } from './monitor-files.ts';
 import {
   cdnLabels,
@@ -15,7 +15,8 @@ import {
 } from './names.ts';
 
 const HTTP = { name: 'http', port: 80, targetPort: 'http', protocol: 'TCP' };
-/** The target is a name, so pods that do not have the port yet get no connections. */
+/** The targets are names, so pods that do not have the port yet get no connections. */
+const HTTPS = { name: 'https', port: 443, targetPort: 'https', protocol: 'TCP' };
 const SITE = { name: 'site', port: 443, targetPort: 'site', protocol: 'TCP' };
 
 /** Gives the pods of a group their DNS names, ready or not: peers also poll a monitor that is starting. */
@@ -39,7 +40,7 @@ export function groupService(plan: GroupPlan): Wire<V1Service> {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: ownedMetadata(plan, groupObjectName(plan.name), plan.service.annotations),
-    spec: serviceSpec(plan.service, groupSelector(plan.cdn, plan.name), HTTP),
+    spec: serviceSpec(plan.service, groupSelector(plan.cdn, plan.name), HTTP, plan.https ? [HTTPS] : []),
   };
 }
 
@@ -51,9 +52,10 @@ export interface CdnService {
 }
 
 /** The Service of a CDN that routers use: every ready monitor of every group. */
-export function routerService(service: CdnService): Wire<V1Service> {
+export function routerService(service: CdnService, https?: HttpsParameters): Wire<V1Service> {
   const { cdn, parameters } = service;
-  return cdnService(routerServiceName(cdn), service, serviceSpec(parameters, cdnSelector(cdn), HTTP));
+  const more = https ? [withNodePort(HTTPS, https.nodePort)] : [];
+  return cdnService(routerServiceName(cdn), service, serviceSpec(parameters, cdnSelector(cdn), HTTP, more));
 }
 
 /** The Service that other sites use: every monitor, because sites that start together need each other to get ready. */
@@ -86,6 +88,10 @@ function serviceSpec(
   { annotations: _, nodePort, ...fields }: ServiceParameters,
   selector: Readonly<Record<string, string>>,
   port: typeof HTTP,
+  morePorts: readonly (typeof HTTP)[] = [],
 ): Wire<V1ServiceSpec> {
-  return { ...fields, selector, ports: [nodePort === undefined ? port : { ...port, nodePort }] };
+  return { ...fields, selector, ports: [withNodePort(port, nodePort), ...morePorts] };
 }
+
+const withNodePort = (port: typeof HTTP, nodePort: number | undefined) =>
+  nodePort === undefined ? port : { ...port, nodePort };

@@ -82,12 +82,12 @@ const onlyWith = (types: readonly string[], fields: readonly string[]): Schema =
 });
 
 /** A Service of the whole CDN has the fields of a group's Service, and can be turned off. */
-function cdnService(service: Schema, defaultType: string): Schema {
+function cdnService(service: Schema, defaultType: string, more: Schema = {}): Schema {
   const properties = service['properties'] as Schema;
   const type = { ...(properties['type'] as Schema), default: defaultType };
   return {
     ...service,
-    properties: { enabled: flag, ...properties, type },
+    properties: { enabled: flag, ...properties, type, ...more },
     allOf: [
       onlyWith(['NodePort', 'LoadBalancer'], ['nodePort', 'externalTrafficPolicy']),
       onlyWith(['LoadBalancer'], ['loadBalancerClass', 'loadBalancerSourceRanges']),
@@ -175,7 +175,36 @@ function schemaWithForms(): Schema {
         extraVolumeMounts: list(anything),
         podDisruptionBudget: exactly({ enabled: flag }),
       }),
-      routerService: cdnService(service, 'ClusterIP'),
+      routerService: cdnService(service, 'ClusterIP', {
+        clusterIP: formed(
+          '^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-f]*:[0-9a-f:]+)?$',
+          'must be an IP address, in lower case',
+        ),
+        https: exactly({
+          tlsSecret: orEmpty(SECRET_NAME),
+          nodePort: { type: ['integer', 'null'], minimum: 1, maximum: 65_535 },
+        }),
+      }),
+      persistence: exactly({ enabled: flag, size: quantity, storageClass: text }),
+      webUi: exactly({
+        host: orEmpty({
+          ...SECRET_NAME,
+          message: 'must be a host name in lower case, without scheme, port or path',
+        }),
+        serviceAnnotations: texts,
+        ingress: exactly({
+          enabled: flag,
+          className: text,
+          tlsSecret: orEmpty(SECRET_NAME),
+          annotations: texts,
+        }),
+        httpRoute: exactly({
+          enabled: flag,
+          parentRefs: list(anything),
+          filters: list(anything),
+          annotations: texts,
+        }),
+      }),
       site: exactly({
         name: formed(
           '^([^\\s](.*[^\\s])?)?$',

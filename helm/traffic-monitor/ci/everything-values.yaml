@@ -111,3 +111,7 @@ extraObjects:
       name: {{ include "tm.fullname" . }}-extra
       labels:
         {{- include "tm.labels" . | nindent 8 }}
+persistence: { enabled: true, size: 2Gi, storageClass: ssd }
+webUi:
+  host: monitor.example.net
+  ingress: { enabled: true, className: traefik, tlsSecret: monitor-tls }

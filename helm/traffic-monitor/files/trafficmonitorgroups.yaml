@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: 7093a165ef97ad2a
+    trafficcontrol.cdn/spec-hash: 8032c721d2563f32
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -76,7 +76,7 @@ spec:
         - name: TrafficOps
           type: string
           jsonPath: .status.conditions[?(@.type=="TrafficOpsReachable")].status
-          description: Traffic Ops answers
+          description: Traffic Ops or the CDN file is usable
           priority: 1
         - name: Paused
           type: boolean
@@ -92,6 +92,10 @@ spec:
           jsonPath: .status.farthestCachegroup.km
           description: distance to the farthest cachegroup that the group polls
           priority: 1
+        - name: Source
+          type: string
+          jsonPath: .status.conditions[?(@.type=="TrafficOpsReachable")].reason
+          description: state of Traffic Ops or the CDN file
       selectableFields:
         - jsonPath: .spec.cdn
       subresources:
@@ -121,7 +125,7 @@ spec:
                 cdn:
                   type: string
                   minLength: 1
-                  description: CDN name in Traffic Ops. Immutable.
+                  description: CDN name in Traffic Ops or the CDN file. Immutable.
                   maxLength: 63
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
@@ -679,8 +683,8 @@ spec:
                 forceRollout:
                   type: boolean
                   description: >-
-                    Replace or remove monitors even if the new ones reach fewer caches, sites or no Traffic
-                    Ops. Unset it afterwards. Default: false.
+                    Replace or remove monitors even if the new ones reach fewer caches or sites, or get no
+                    snapshots. Unset it afterwards. Default: false.
                 paused:
                   type: boolean
                   description: Defer all changes to the group. Monitors keep running.
@@ -729,6 +733,39 @@ spec:
                   type: string
                   format: date-time
                   description: When the last rollout began or made progress.
+                stall:
+                  type: object
+                  properties:
+                    reason:
+                      type: string
+                      description: ReachesLess or SuccessorReachesLess.
+                    change:
+                      type: string
+                      description: Hash of the pod template or successors that have failed.
+                    monitor:
+                      type: string
+                      description: The new monitor.
+                    subject:
+                      type: string
+                      description: What it fails to reach.
+                    size:
+                      type: integer
+                      format: int64
+                      description: Extent of the failure, such as a number of caches. The stall ends below it.
+                    message:
+                      type: string
+                      description: Cause.
+                  description: Why new monitors may not replace the old ones. It outlasts their pods and the operator.
+                  required:
+                    - reason
+                    - change
+                    - monitor
+                    - subject
+                    - size
+                    - message
+                retired:
+                  type: boolean
+                  description: The operator deletes the group once its successors work.
                 selector:
                   type: string
                   description: Pod selector, for scaling.

@@ -27,6 +27,9 @@
 {{- if and .Values.trafficOps.clientCertificateSecret (hasPrefix "http:" .Values.trafficOps.url) -}}
 {{- fail "trafficOps.clientCertificateSecret is set, but trafficOps.url is an http URL: a client certificate needs https" -}}
 {{- end -}}
+{{- if and .Values.routerService.https.nodePort (eq .Values.routerService.type "ClusterIP") -}}
+{{- fail "routerService.https.nodePort is set, but routerService.type is ClusterIP: use NodePort or LoadBalancer" -}}
+{{- end -}}
 {{- if and .Values.site.name (not .Values.site.tlsSecret) -}}
 {{- fail "site.name is set, but site.tlsSecret is not: sites talk only over mutual TLS, so name a Secret with tls.crt, tls.key and ca.crt" -}}
 {{- else if and .Values.site.tlsSecret (not .Values.site.name) -}}

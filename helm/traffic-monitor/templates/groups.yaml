@@ -1,7 +1,7 @@
 {{- include "tm.prepareValues" . }}
 # By default the groups are not objects of the release: Helm must know every kind before it creates the first object,
-# and the CRD is one of those objects. After each install, upgrade and rollback, a Job applies the groups in this list,
-# and retires the others. With groupsAsObjects it only retires.
+# and the CRD is one of those objects. After each install, upgrade and rollback, a Job applies the groups in this list.
+# Once they all carry its hash, the operator retires the others: operator/reconcile/release-lists.ts.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -9,7 +9,14 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "tm.labels" . | nindent 4 }}
+    trafficcontrol.cdn/groups-of: {{ .Values.cdn | quote }}
 data:
+  release: {{ .Release.Name | quote }}
+  names: {{ keys .Values.groups | sortAlpha | join " " | quote }}
+  hash: {{ include "tm.groupListHash" . | quote }}
+  {{- if .Values.groupsAsObjects }}
+  settings: {{ include "tm.settingsHash" . | quote }}
+  {{- end }}
   groups.json: |
     {{- include "tm.groups" . | nindent 4 }}
 {{- if .Values.groupsAsObjects }}
@@ -24,7 +31,8 @@ metadata:
     {{- $own := dict "app.kubernetes.io/name" "traffic-monitor" "app.kubernetes.io/managed-by" "Helm" "app.kubernetes.io/instance" $.Release.Name }}
     {{- include "tm.merged" (list $.Values.commonLabels $own) | nindent 4 }}
   annotations:
-    # A deletion cannot be rolled back, so the Jobs retire and delete groups.
+    trafficcontrol.cdn/group-list: {{ include "tm.groupListHash" $ | quote }}
+    # A deletion cannot be rolled back, so the operator deletes a group only once its successors work.
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -32,6 +40,9 @@ spec:
   {{- toYaml (set .spec "cdn" $.Values.cdn) | nindent 2 }}
 {{- end }}
 {{- end }}
+{{- define "tm.groupListHash" -}}
+{{- keys .Values.groups | sortAlpha | join " " | sha256sum | trunc 16 -}}
+{{- end -}}
 {{- /* Removes nulls and empty parts from a map, but not from a pod spec. The Job does the same: desired-groups.ts. */}}
 {{- define "tm.removeUnset" -}}
 {{- $map := . -}}

@@ -3,6 +3,7 @@
 {{- $apply := dict "command" "apply" "hooks" "post-install,post-upgrade,post-rollback"
   "seconds" .Values.hooks.applySeconds "account" (include "tm.groupsAccount" .)
   "env" (list (dict "name" "GROUPS_FILE" "value" "/etc/groups-of-release/groups.json")
+    (dict "name" "GROUP_LIST_HASH" "value" (include "tm.groupListHash" .))
     (dict "name" "GROUPS_OWNER" "value" (ternary "helm" "job" .Values.groupsAsObjects))) }}
 {{- if .Values.cdnFile.content }}
 {{- $_ := set $apply "env" (append $apply.env (dict "name" "CDN_FILE" "value" "/etc/cdn-file/cdn.yaml")) }}

@@ -160,8 +160,22 @@ spec:
   value: {{ .Values.trafficOps.shrinkHoldSeconds | quote }}
 - name: TRAFFIC_OPS_MAX_MEBIBYTES
   value: {{ .Values.trafficOps.maxMebibytes | quote }}
+{{- $service := omit .Values.routerService "enabled" "https" }}
+{{- if not $service.clusterIP }}{{ $_ := unset $service "clusterIP" }}{{ end }}
 - name: ROUTER_SERVICE
-  value: {{ ternary (omit .Values.routerService "enabled") nil .Values.routerService.enabled | toJson | quote }}
+  value: {{ ternary $service nil .Values.routerService.enabled | toJson | quote }}
+{{- with .Values.routerService.https.tlsSecret }}
+{{- $https := dict "secretName" . }}
+{{- with $.Values.routerService.https.nodePort }}{{ $_ := set $https "nodePort" . }}{{ end }}
+- name: ROUTER_HTTPS
+  value: {{ toJson $https | quote }}
+{{- end }}
+{{- if .Values.persistence.enabled }}
+{{- $volume := dict "size" .Values.persistence.size }}
+{{- with .Values.persistence.storageClass }}{{ $_ := set $volume "storageClassName" (ternary "" . (eq . "-")) }}{{ end }}
+- name: MONITOR_VOLUME
+  value: {{ toJson $volume | quote }}
+{{- end }}
 {{- if .Values.site.name }}
 - name: SITE_NAME
   value: {{ .Values.site.name | quote }}

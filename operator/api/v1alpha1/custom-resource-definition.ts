@@ -61,7 +61,7 @@ const columns = [
     name: 'TrafficOps',
     type: 'string',
     jsonPath: status('TrafficOpsReachable'),
-    description: 'Traffic Ops answers',
+    description: 'Traffic Ops or the CDN file is usable',
     priority: 1,
   },
   {
@@ -83,6 +83,12 @@ const columns = [
     jsonPath: '.status.farthestCachegroup.km',
     description: 'distance to the farthest cachegroup that the group polls',
     priority: 1,
+  },
+  {
+    name: 'Source',
+    type: 'string',
+    jsonPath: '.status.conditions[?(@.type=="TrafficOpsReachable")].reason',
+    description: 'state of Traffic Ops or the CDN file',
   },
 ];
 

@@ -11,7 +11,7 @@ const MAX_NAMED = 500;
 
 const assignment = {
   cdn: text<CdnName>({
-    description: 'CDN name in Traffic Ops. Immutable.',
+    description: 'CDN name in Traffic Ops or the CDN file. Immutable.',
     maxLength: 63,
     form: {
       pattern: '^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$',
@@ -222,7 +222,7 @@ const running = {
     Type.Unsafe<boolean>({
       type: 'boolean',
       description:
-        'Replace or remove monitors even if the new ones reach fewer caches, sites or no Traffic Ops. Unset it afterwards. Default: false.',
+        'Replace or remove monitors even if the new ones reach fewer caches or sites, or get no snapshots. Unset it afterwards. Default: false.',
     }),
   ),
   paused: flag({

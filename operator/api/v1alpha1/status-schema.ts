@@ -90,6 +90,18 @@ const siteSchema = fields(
   { description: 'The site of the group, if the CDN is shared with other clusters.' },
 );
 
+const stallSchema = fields(
+  {
+    reason: stringField<'ReachesLess' | 'SuccessorReachesLess'>('ReachesLess or SuccessorReachesLess.'),
+    change: stringField('Hash of the pod template or successors that have failed.'),
+    monitor: stringField('The new monitor.'),
+    subject: stringField('What it fails to reach.'),
+    size: count('Extent of the failure, such as a number of caches. The stall ends below it.'),
+    message: stringField('Cause.'),
+  },
+  { description: 'Why new monitors may not replace the old ones. It outlasts their pods and the operator.' },
+);
+
 /** Everything is optional, because a new group has no status yet. */
 export const statusSchema = fields(
   {
@@ -99,6 +111,8 @@ export const statusSchema = fields(
     readyReplicas: Type.Optional(count('Ready monitors.')),
     updatedReplicas: Type.Optional(count('Pods that do not have to be replaced.')),
     lastProgressTime: Type.Optional(timeField('When the last rollout began or made progress.')),
+    stall: Type.Optional(stallSchema),
+    retired: Type.Optional(booleanField('The operator deletes the group once its successors work.')),
     selector: Type.Optional(stringField('Pod selector, for scaling.')),
     revision: Type.Optional(count('Desired assignment revision.')),
     appliedMembers: Type.Optional(stringField('Monitors using that revision, e.g. 2/2.')),

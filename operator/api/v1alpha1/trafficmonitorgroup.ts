@@ -18,3 +18,5 @@ export type TrafficMonitorGroupSpec = DeepReadonly<Type.Static<typeof specSchema
 export type TrafficMonitorGroupStatus = DeepReadonly<Type.Static<typeof statusSchema>>;
 
 export type MemberStatus = NonNullable<TrafficMonitorGroupStatus['members']>[number];
+
+export type Stall = NonNullable<TrafficMonitorGroupStatus['stall']>;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import {
+  type ConfigMap,
   collectionPath,
   type KubeObject,
   type ObjectMeta,
@@ -11,7 +12,11 @@ import { Store } from '../../../common/kube/store.ts';
 import type { FakeApiServer } from '../../../common/kube/testing/fake-api-server.ts';
 import { fakeApi, NAMESPACE } from '../../../common/kube/testing/harness.ts';
 import { plainSpec } from '../../api/v1alpha1/testing/plain-spec.ts';
-import type { TrafficMonitorGroup, TrafficMonitorGroupSpec } from '../../api/v1alpha1/trafficmonitorgroup.ts';
+import type {
+  Stall,
+  TrafficMonitorGroup,
+  TrafficMonitorGroupSpec,
+} from '../../api/v1alpha1/trafficmonitorgroup.ts';
 import { APPLIED_KINDS, findAppliedKind, GROUPS, type PodObject } from '../../kube/kinds.ts';
 import { jsonLog } from '../../log.ts';
 import { readSettings } from '../../settings.ts';
@@ -62,12 +67,13 @@ export async function groupsOnFake(t: TestContext) {
     ...queues,
     api,
     settings,
-    cluster: { groups, pods, storeOf, ownedBy: () => [] },
+    cluster: { groups, groupLists: new Store<ConfigMap>(), pods, storeOf, ownedBy: () => [] },
     applier: new Applier({ api, storeOf, onApplied: () => {} }),
     liveness: new Liveness(10_000),
     namespaceDeletion: { isDeleting: false },
     log: jsonLog({ write: () => {}, level: 'error' }),
     nowMs: () => 0,
+    wallMs: () => 0,
   };
   const document = {
     version: 1,
@@ -106,7 +112,11 @@ export async function groupsOnFake(t: TestContext) {
     want(
       name: string,
       spec: Partial<TrafficMonitorGroupSpec>,
-      more: { readonly metadata?: ObjectMeta; readonly conditions?: Readonly<Record<string, string>> } = {},
+      more: {
+        readonly metadata?: ObjectMeta;
+        readonly conditions?: Readonly<Record<string, string>>;
+        readonly stall?: Stall | null;
+      } = {},
     ) {
       const metadata = { name, namespace: NAMESPACE, finalizers: [FINALIZER], ...more.metadata };
       const group = server.objects.put(pathOf(GROUPS), { metadata });
@@ -115,7 +125,7 @@ export async function groupsOnFake(t: TestContext) {
         reason,
         status: 'True',
       }));
-      const status = conditions.length > 0 && { status: { conditions } };
+      const status = (conditions.length > 0 || more.stall) && { status: { conditions, stall: more.stall } };
       const wanted = { ...group, spec: { ...plainSpec, ...spec }, ...status };
       groups.set(wanted as unknown as Stored<TrafficMonitorGroup>);
     },
@@ -135,10 +145,10 @@ export async function groupsOnFake(t: TestContext) {
     replicasOf: (group: string) => setOf(group).spec.replicas,
     imageOf: (group: string) => setOf(group).spec.template.spec.containers[0]?.image,
     /** Kubernetes has seen the newest version of the StatefulSet. */
-    see(group: string) {
+    see(group: string, updateRevision = 'new') {
       const set = setOf(group);
       const { generation = 0 } = set.metadata ?? {};
-      const status = { observedGeneration: generation, updateRevision: 'new', availableReplicas: 9 };
+      const status = { observedGeneration: generation, updateRevision, availableReplicas: 9 };
       server.objects.put(pathOf(SETS), { ...set, ...{ status } });
     },
   };
