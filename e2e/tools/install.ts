@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { type KubernetesVersion, linterPackages, packages } from './programs.ts';
-import { linterFolder, toolFolder, withLock } from './tool-cache.ts';
+import { argoCdPackages, type KubernetesVersion, linterPackages, packages } from './programs.ts';
+import { linterFolder, packageFolder, toolFolder, withLock } from './tool-cache.ts';
 
 const installTimeoutMs = 600_000;
 
@@ -18,6 +18,11 @@ export function installTools(version: KubernetesVersion): Promise<string> {
 /** Installs actionlint and shellcheck in the same way. */
 export function installLinters(): Promise<string> {
   return install(linterFolder(), linterPackages);
+}
+
+/** Installs Argo CD. Only one test needs it, so `npm run tools` leaves it out. */
+export function installArgoCd(): Promise<string> {
+  return install(packageFolder('argo-cd', argoCdPackages), argoCdPackages);
 }
 
 function install(folder: string, wanted: readonly string[]): Promise<string> {

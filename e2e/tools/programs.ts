@@ -21,6 +21,14 @@ export const packages: Readonly<Record<KubernetesVersion, readonly string[]>> = 
 /** The same for the linters of the GitHub workflows. actionlint runs shellcheck. */
 export const linterPackages = ['actionlint=1.7.12=h8bc977c_0', 'shellcheck=0.11.0=ha770c72_1'];
 
+/** The same for Argo CD, whose client contains its controllers, and the Redis that they need. */
+export const argoCdPackages = [
+  'argocd-cli=3.3.6=ha770c72_0',
+  'redis-server=8.8.0=h9a70dda_0',
+  'libjemalloc=5.3.1=hecca717_0',
+  'openssl=3.6.5=h781a0a9_0',
+];
+
 /** The programs that each part of the tests needs. */
 export const programSets = {
   api: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl'],

@@ -22,7 +22,7 @@ export const toolFolder = (version: KubernetesVersion): string =>
 export const linterFolder = (): string => packageFolder('linters', linterPackages);
 
 /** The folder's name changes with the package list. */
-function packageFolder(name: string, list: readonly string[]): string {
+export function packageFolder(name: string, list: readonly string[]): string {
   const hash = createHash('sha256').update(list.join(' ')).digest('hex').slice(0, 16);
   return path.join(cacheFolder(), 'tools', `${name}-${hash}`);
 }
