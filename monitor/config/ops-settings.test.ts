@@ -22,6 +22,7 @@ describe('traffic_ops.cfg', () => {
       cdnName: '',
       httpListener: ':80',
       httpsListener: '',
+      httpsRedirect: true,
       certFile: '',
       keyFile: '',
       unknownKeys: [],
@@ -51,6 +52,7 @@ describe('traffic_ops.cfg', () => {
       cdnName: 'cdn1',
       httpListener: '127.0.0.1:8080',
       httpsListener: ':8443',
+      httpsRedirect: false,
       certFile: '/cert.pem',
       keyFile: '/key.pem',
     };
