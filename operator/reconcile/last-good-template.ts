@@ -16,6 +16,7 @@ import {
   isSettled,
   isSingle,
   isStaying,
+  isStuck,
   type OtherGroup,
   type RunningGroup,
   type Step,
@@ -73,15 +74,20 @@ export function templatesInForce(wanted: Templates, running: RunningPods): Templ
 }
 
 /** Returns the record that must be stored before the operator takes this step. */
-export function recordBefore(step: Step, wanted: Templates, running: RunningPods): RolloutRecord | undefined {
+export function recordBefore(
+  step: Step,
+  wanted: Templates,
+  running: RunningGroup,
+): RolloutRecord | undefined {
   const rollout = pendingRollout(running);
   if (rollout === null) return running.record;
   if (step.effect === 'accept') return { ...rollout, ...IDLE, lastGood: wanted };
   if (step.effect === 'restore') return { ...rollout, ...IDLE };
   const absent = absentMembers(running);
   const uidOf = (name: string) => running.pods.find(({ metadata }) => metadata.name === name)?.metadata.uid;
+  const stuck = running.pods.filter((pod) => isStuck(pod, running)).map(({ metadata }) => metadata.name);
   // If another pod is lost meanwhile, both return from the last good template.
-  const unfinished = absent.every((name) => name in rollout.replacing)
+  const unfinished = absent.every((name) => name in rollout.replacing || stuck.includes(name))
     ? Object.entries(rollout.replacing).filter(
         ([name, uid]) => absent.includes(name) && (uidOf(name) ?? uid) === uid,
       )

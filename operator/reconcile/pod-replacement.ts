@@ -12,6 +12,7 @@ import {
   isSettled,
   isSingle,
   isStaying,
+  isStuck,
   isUseful,
   type OtherGroup,
   type RunningGroup,
@@ -82,9 +83,7 @@ export class PodReplacement {
     if (useless.length > 0) return { evict: useless, until: null };
     if (gap !== null && !mayRetry(group)) return { evict: [], until: gap.text };
     const staying = outdated.filter((pod) => isStaying(pod, group));
-    const spare = staying.filter(
-      (pod) => !isLastGood(pod, group) || (!hasMonitor(pod) && hasFailed(pod, group)),
-    );
+    const spare = staying.filter((pod) => !isLastGood(pod, group) || isBroken(pod, group));
     const next = firstToGo(spare) ?? firstToGo(staying);
     if (next === undefined) return this.#isUnfinished(pods) ? { evict: [], until: null } : null;
     const until = isSingle(group) ? this.#singleWaitsFor(next, group) : waitsFor(next, group);
@@ -131,6 +130,13 @@ export class PodReplacement {
 /** Returns what must happen before this pod of a group with several may be replaced, or null. */
 function waitsFor(next: Stored<PodObject>, running: RunningGroup): string | null {
   const { pods, replicas } = running;
+  // The first try costs nothing if this pod cannot start, and the change may be the fix.
+  if (
+    isBroken(next, running) &&
+    updatedPods(running).length === 0 &&
+    !pods.some((pod) => isGoing(pod) && !isStuck(pod, running))
+  )
+    return null;
   const { group, ordinal } = parseMemberName(next.metadata.name);
   const serving = pods.filter(isServing);
   const servingNames = new Set(serving.map(({ metadata }) => metadata.name));
@@ -150,6 +156,9 @@ function waitsFor(next: Stored<PodObject>, running: RunningGroup): string | null
   if (serving.every((pod) => pod === next)) return 'another monitor of the group serves';
   return isSettled(running) ? null : 'the last new one has served for 5 s';
 }
+
+const isBroken = (pod: Stored<PodObject>, group: RunningGroup): boolean =>
+  !hasMonitor(pod) && hasFailed(pod, group);
 
 /** Returns true if another group is about to replace its pod. If both are, the name decides. */
 function goesBefore(other: OtherGroup, group: RunningGroup): boolean {

@@ -55,6 +55,10 @@ const SETTLING_MS = 60_000;
 
 export const isGoing = ({ metadata }: Stored<PodObject>): boolean => metadata.deletionTimestamp !== undefined;
 
+/** Returns true if a pod has outlasted its grace period, as on a dead node. */
+export const isStuck = ({ metadata }: Stored<PodObject>, { wallMs }: RunningGroup): boolean =>
+  Date.parse(metadata.deletionTimestamp ?? '') < wallMs;
+
 export const isStaying = ({ metadata }: Stored<PodObject>, { replicas }: RunningGroup): boolean =>
   parseMemberName(metadata.name).ordinal < replicas;
 

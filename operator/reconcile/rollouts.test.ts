@@ -94,6 +94,25 @@ test('a change can fix a template that Kubernetes has begun to refuse', async (t
   assert.equal(images(), 'new new');
 });
 
+test('a change reaches a pod that cannot start, although the other one is on a dead node', async (t) => {
+  const { run, runOperator, runKubernetes, change, evicted, images, context } = await changed(t, { a: 2 });
+  await run();
+  const { pods } = context.cluster;
+  const [dead = assert.fail(), broken = assert.fail()] = [pods.get('cdn/tm-a-0'), pods.get('cdn/tm-a-1')];
+  pods.set({ ...dead, metadata: { ...dead.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } });
+  pods.set({ ...broken, status: { phase: 'Pending' } });
+  change({ image: 'fixed' });
+  for (let tick = 0; tick < 10 && evicted().length === 2; tick++) {
+    runKubernetes();
+    await runOperator();
+  }
+  // The evicted pod takes some reconciles to end.
+  await runOperator();
+  await runOperator();
+  runKubernetes();
+  assert.equal(images(), 'new fixed');
+});
+
 test('a lost pod returns although Kubernetes refuses the new template', async (t) => {
   const { run, lose, forbidden, images } = await changed(t, { a: 2 });
   forbidden.add('new');

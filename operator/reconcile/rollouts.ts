@@ -16,7 +16,7 @@ import type { ReachChecks } from './reach-checks.ts';
 import type { Gap } from './reach-gaps.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
 import { type RolloutRecord, rolloutConfigMap, type Templates } from './rollout-record.ts';
-import type { OtherGroup, Step } from './rollout-state.ts';
+import type { OtherGroup, RunningGroup, Step } from './rollout-state.ts';
 import {
   hasStaleToken,
   monitorsNow,
@@ -64,7 +64,7 @@ export class Rollouts {
     const gap = this.#reach.ofRollout(group, running);
     const until = monitors === plan.replicas ? null : surplusWaitsFor(plan.replicas, running);
     if (monitors !== plan.replicas && until === null && gap === null) await scaleTo(plan.replicas);
-    const step = this.#replacement.next({
+    const state: RunningGroup = {
       ...running,
       replicas: plan.replicas,
       hasClaims: wanted.volumeClaimTemplates !== undefined,
@@ -73,9 +73,10 @@ export class Rollouts {
       gap,
       isForced,
       stalledReason,
-    });
+    };
+    const step = this.#replacement.next(state);
     if (step !== null) {
-      await this.#store(plan, running, recordBefore(step, wanted, running), signal);
+      await this.#store(plan, running, recordBefore(step, wanted, state), signal);
       for (const pod of step.evict) {
         const refusal = await this.#evict(plan, pod, reasonToReplace(pod, step, running), signal);
         if (refusal !== null) throw gap === null ? refusal : gapWait(gap);
