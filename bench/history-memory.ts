@@ -1,13 +1,13 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { finish } from '../common/work.ts';
-import { parseStatusText } from '../monitor/compat/status-texts.ts';
+import { parseStatusText } from '../monitor/health/parse-status-text.ts';
 import { HOUR_MS } from '../monitor/history/availability.ts';
 import { CdnHistory } from '../monitor/history/cdn-history.ts';
 import { historyLines } from '../monitor/history/history-format.ts';
+import { writeHistoryFile } from '../monitor/history/recording/history-file.ts';
 import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS, WEEK_STEP_MS } from '../monitor/history/trends.ts';
 import { WEEK_MS } from '../monitor/history/watched-time.ts';
-import { writeHistoryFile } from '../monitor/serve/history/history-file.ts';
 import { withPauses } from '../monitor/serve/http/pieces.ts';
 import { cacheServer, statesOf } from '../monitor/testing/configs.ts';
 

@@ -1,5 +1,5 @@
 import { cacheName } from '../common/ids.ts';
-import { ValueMonitors } from '../monitor/values/testing/value-monitors.ts';
+import { ValueMonitors } from '../monitor/fleet/values/testing/value-monitors.ts';
 
 const GROUPS = ['amer', 'emea', 'apac'];
 const WARMUP_SECONDS = 120;

@@ -5,10 +5,10 @@ import { messageOf } from '../common/log.ts';
 import { handleHelpAndVersion, startedAs } from '../common/program-info.ts';
 import { monotonicNow } from '../common/time.ts';
 import { withoutCredentials } from '../common/url-credentials.ts';
-import { COMPARE, type CompareOptions, parseCompareArguments } from './compare/arguments.ts';
-import { ComparisonReport, comparisonMetrics, summaryOf } from './compare/comparison-report.ts';
-import { ComparisonRun, type ExitStatus, type SampleOutcome } from './compare/comparison-run.ts';
-import { statesFetcher } from './compare/fetch-states.ts';
+import { COMPARE, type CompareOptions, parseCompareArguments } from './commands/compare/arguments.ts';
+import { ComparisonReport, comparisonMetrics, summaryOf } from './commands/compare/comparison-report.ts';
+import { ComparisonRun, type ExitStatus, type SampleOutcome } from './commands/compare/comparison-run.ts';
+import { statesFetcher } from './commands/compare/fetch-states.ts';
 import { METRICS_TYPE } from './serve/metrics/text.ts';
 
 /** Compares two Traffic Monitors until `ended` is aborted. See docs/compare.md. */

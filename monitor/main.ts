@@ -11,7 +11,7 @@ const args = process.argv.slice(2);
 try {
   if (args[0] === 'status') {
     process.off('SIGHUP', ignore);
-    const { runStatus } = await import('./status/status.ts');
+    const { runStatus } = await import('./commands/status/status.ts');
     await runStatus(args.slice(1));
   } else if (!handleHelpAndVersion(MONITOR, args)) {
     const { runMonitor } = await import('./program.ts');

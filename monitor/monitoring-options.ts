@@ -1,6 +1,6 @@
-import type { Reach } from '../common/reach.ts';
+import type { Reach } from '../common/assignment/reach.ts';
 import type { Settings } from './config/settings.ts';
-import type { DistributedOptions } from './distributed/distributed-options.ts';
+import type { DistributedOptions } from './fleet/distributed-options.ts';
 import type { AvailabilityEvent } from './health/events.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import type { ConnectionOptions } from './poll/cache-connection.ts';

@@ -1,24 +1,24 @@
 import type { MonitorName } from '../common/ids.ts';
-import { withHttpsPorts } from '../common/traffic-ops/cr-config.ts';
-import type { CrConfigServices } from '../common/traffic-ops/cr-config-services.ts';
-import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
-import type { Family } from '../common/traffic-ops/polling-protocols.ts';
+import { withHttpsPorts } from '../common/snapshot/cr-config.ts';
+import type { CrConfigServices } from '../common/snapshot/cr-config-services.ts';
+import type { Snapshot } from '../common/snapshot/monitoring.ts';
+import type { Family } from '../common/snapshot/polling-protocols.ts';
 import type { MonitorSettings } from './config/settings.ts';
+import { planPeers } from './fleet/links/peer-targets.ts';
+import type { PeeringConfig } from './fleet/peering/peering.ts';
 import {
   type AssignmentState,
   type GroupPlan,
   markFarCaches,
   markFarTargets,
   planGroups,
-} from './distributed/group-plan.ts';
-import { planVerdicts, type VerdictsPlan } from './distributed/verdicts-plan.ts';
+} from './fleet/plans/group-plan.ts';
+import { planVerdicts, type VerdictsPlan } from './fleet/plans/verdicts-plan.ts';
 import { type CachePlan, missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
 import { parameterWarnings } from './pipeline/parameter-warnings.ts';
-import type { PeeringConfig } from './pipeline/peering.ts';
 import { sharedUrlWarnings } from './pipeline/shared-url-warnings.ts';
 import { slipWarnings } from './pipeline/slip-warnings.ts';
 import { unusableLimitWarnings } from './pipeline/unusable-limits.ts';
-import { planPeers } from './poll/peer-targets.ts';
 import type { PollTarget } from './poll/poll-targets.ts';
 import { pollingParameters } from './poll/polling-parameters.ts';
 

@@ -47,7 +47,7 @@ function openLogs(settings: SettingsRead): MonitorLogs {
 
 /** Runs `--check`, and exits with its code once the output is written. */
 async function checkAndExit(args: readonly string[]): Promise<never> {
-  const { runCheck } = await import('./check/check.ts');
+  const { runCheck } = await import('./commands/check/check.ts');
   const userAgent = formatUserAgent(readIdentity());
   // A reader such as `head` may leave early. The exit code still gives the result.
   process.stdout.on('error', () => {});

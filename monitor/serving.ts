@@ -1,13 +1,13 @@
 import { stackOf } from '../common/log.ts';
 import { monotonicNow } from '../common/time.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
+import type { SitePem } from './fleet/links/certificate.ts';
 import type { GateScope } from './health/readiness-gate.ts';
-import type { SitePem } from './links/certificate.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { type ChangeNotifications, NEWS_MS } from './serve/change-notifications.ts';
-import { SiteListener } from './serve/distributed/site-listener.ts';
 import type { EventStream } from './serve/events.ts';
-import { HistoryService, type HistoryServiceOptions } from './serve/history/history-service.ts';
+import { SiteListener } from './serve/fleet/site-listener.ts';
+import { HistoryService, type HistoryServiceOptions } from './serve/history-service.ts';
 import { createApp, createDataApp, type DataOptions } from './serve/http/app.ts';
 import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
 import { RequestCounters } from './serve/http/request-counters.ts';
@@ -15,7 +15,7 @@ import type { StaticPages } from './serve/http/static-pages.ts';
 import { MdmSender } from './serve/metrics/mdm.ts';
 import { MetricsRegistry, monitorState } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
-import { createRoutes, createSiteRoutes } from './serve/routes.ts';
+import { createRoutes, createSiteRoutes } from './serve/routing/routes.ts';
 import type { Served } from './serve/served.ts';
 
 /** The time that responses in flight get to finish at shutdown. */

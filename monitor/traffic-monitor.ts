@@ -6,7 +6,7 @@ import { checkReplacement } from '../common/traffic-ops/client-certificate.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { cdnFileName, keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
-import { CertificateFiles } from './distributed/sites/certificate-files.ts';
+import { CertificateFiles } from './fleet/sites/certificate-files.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Monitoring } from './monitoring.ts';

@@ -3,9 +3,9 @@ import { GROUPS } from './kube/kinds.ts';
 import type { LeaderElection } from './kube/leader-election.ts';
 import { CdnController } from './reconcile/cdn-controller.ts';
 import { Controller, type ControllerOptions } from './reconcile/controller.ts';
-import { GroupController } from './reconcile/group-controller.ts';
+import { GroupController } from './reconcile/group/group-controller.ts';
 import { cdnKey, type OperatorContext, queueStatusUpdate } from './reconcile/operator-context.ts';
-import { StatusController } from './reconcile/status-controller.ts';
+import { StatusController } from './reconcile/status/status-controller.ts';
 import { WorkQueue } from './reconcile/work-queue.ts';
 import type { OperatorMetrics } from './serve/metrics.ts';
 

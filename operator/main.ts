@@ -1,8 +1,8 @@
 import { allowFarAddresses } from '../common/http/connections.ts';
 import { messageOf, stackOf } from '../common/log.ts';
 import { handleHelpAndVersion, type Program, readBuildInfo, startedAs } from '../common/program-info.ts';
-import { jsonLog } from './log.ts';
-import type { OperatorSettings } from './settings.ts';
+import { jsonLog } from './config/log.ts';
+import type { OperatorSettings } from './config/settings.ts';
 
 const OPERATOR: Program = {
   command: 'traffic-monitor-operator',
@@ -50,7 +50,7 @@ async function main(args: readonly string[]): Promise<void> {
   // These load the Kubernetes client and typebox, which takes a second.
   const { findCluster } = await import('./kube/kube-config.ts');
   const { Operator } = await import('./operator.ts');
-  const { readSettings } = await import('./settings.ts');
+  const { readSettings } = await import('./config/settings.ts');
   allowFarAddresses();
   const { version } = readBuildInfo();
   const cluster = await findCluster(process.env);

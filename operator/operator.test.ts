@@ -20,12 +20,12 @@ import type {
   TrafficMonitorGroupSpec,
   TrafficMonitorGroupStatus,
 } from './api/v1alpha1/trafficmonitorgroup.ts';
+import { jsonLog } from './config/log.ts';
+import { readSettings } from './config/settings.ts';
 import { GROUPS, PODS } from './kube/kinds.ts';
-import { jsonLog } from './log.ts';
 import { Operator } from './operator.ts';
 import { GROUP_LABEL, ownerReference, parseMemberName } from './resources/names.ts';
 import { snapshotConfigMaps } from './resources/snapshot-config-maps.ts';
-import { readSettings } from './settings.ts';
 
 const pathOf = (kind: ResourceKind<KubeObject>): string => collectionPath(kind, NAMESPACE);
 

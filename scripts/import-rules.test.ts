@@ -12,7 +12,7 @@ test('the import rules name only files and folders that exist', () => {
 for (const moved of [
   'monitor/plan.ts',
   'monitor/config',
-  'monitor/status',
+  'monitor/commands',
   'common/http',
   'operator/planning',
 ]) {
@@ -51,7 +51,7 @@ describe('the rules', () => {
     ['monitor/poll/a.ts', `import 'undici';`],
     ['monitor/peers/a.ts', `import 'express';`],
     ['monitor/ui/page/a.ts', `import { type X } from '../../health/y.ts';`],
-    ['monitor/pipeline/a.ts', `import type { X } from '../distributed/y.ts';`],
+    ['monitor/pipeline/a.ts', `import type { X } from '../fleet/y.ts';`],
     ['monitor/health/a.ts', `export type { X } from '../poll/y.ts';`],
     ['monitor/stats/a.ts', `const now = new Date();`],
     ['monitor/stats/a.ts', `/* µs */ const { random = Math.random } = options;`],

@@ -7,19 +7,10 @@ import { type ESTree, parseSync } from 'rolldown/utils';
 export type Modules = ReadonlyMap<string, string>;
 
 /** Commands that only the monitor's entry points load. */
-const commands = ['check', 'status'];
+const commands = ['commands'];
 
 /** The stages that no earlier stage may import. The plain monitor can be read without `distributed`. */
-const lastStages = [
-  'pipeline',
-  'links',
-  'values',
-  'group-statistics',
-  'distributed',
-  'serve',
-  'ui',
-  ...commands,
-];
+const lastStages = ['pipeline', 'fleet', 'serve', 'ui', ...commands];
 
 /** The monitor's folders, each with the later stages that it must not import. */
 const mayNotImport: Readonly<Record<string, readonly string[]>> = {
@@ -29,13 +20,8 @@ const mayNotImport: Readonly<Record<string, readonly string[]>> = {
   'monitor/health': ['poll', 'peers', ...lastStages],
   'monitor/stats': ['poll', 'peers', ...lastStages],
   'monitor/peers': ['poll', ...lastStages],
-  'monitor/history': ['poll', ...lastStages],
-  'monitor/pipeline': ['distributed', 'serve', 'ui', ...commands],
-  'monitor/links': ['values', 'group-statistics', 'distributed', 'serve', 'ui', ...commands],
-  'monitor/values': ['distributed', 'serve', 'ui', ...commands],
-  'monitor/group-statistics': ['distributed', 'serve', 'ui', ...commands],
-  'monitor/distributed': ['serve', 'ui', ...commands],
-  'monitor/compat': ['serve', 'ui', ...commands],
+  'monitor/pipeline': ['fleet', 'serve', 'ui', ...commands],
+  'monitor/fleet': ['serve', 'ui', ...commands],
   'monitor/serve': commands,
 };
 
@@ -52,10 +38,10 @@ const pureFolders: readonly string[] = [
   'monitor/parse',
   'monitor/health',
   'monitor/peers',
-  'monitor/distributed/ownership',
-  'monitor/distributed/verdicts',
+  'monitor/fleet/ownership',
+  'monitor/fleet/verdicts',
   'monitor/stats',
-  'monitor/history',
+  'monitor/history/causes',
   'common/assignment',
   'common/sites',
   'operator/planning',
@@ -65,11 +51,11 @@ const pureFolders: readonly string[] = [
 /** Single files with the same rule. */
 const pureFiles: readonly string[] = [
   'monitor/plan.ts',
-  'monitor/distributed/assignment/offers.ts',
-  'monitor/compat/opinion-format.ts',
-  'monitor/links/certificate.ts',
-  'monitor/links/site-names.ts',
-  'monitor/group-statistics/statistics-format.ts',
+  'monitor/fleet/assignment/offers.ts',
+  'monitor/fleet/compat/opinion-format.ts',
+  'monitor/fleet/links/certificate.ts',
+  'monitor/fleet/links/site-names.ts',
+  'monitor/fleet/statistics/statistics-format.ts',
 ];
 
 /** The web UI, and the only folder that its browser can load. */

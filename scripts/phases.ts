@@ -189,8 +189,8 @@ function simulationJobs(suite: Suite): readonly Job[] {
   });
 }
 
-/** Distributed mode has many tests, so it gets its own process. */
-const folderOf = (file: string): string => /^(monitor\/distributed|[^/]+)/.exec(file)?.[0] ?? file;
+/** The code between monitors has many tests, so it gets its own process. */
+const folderOf = (file: string): string => /^(monitor\/fleet|[^/]+)/.exec(file)?.[0] ?? file;
 
 /** One process for each top-level folder, because starting Node takes longer than most tests. */
 function quickJobs(suite: Suite): readonly Job[] {

@@ -5,22 +5,21 @@ import { slowFiles } from './slow-tests.ts';
 /** `short` is `npm test`, and `rest` is `npm run test:rest`. CI runs both. `whole` has both, and the slow tests. */
 export type Suite = 'short' | 'rest' | 'whole';
 
+const SCENARIOS = 'e2e/simulation/scenarios';
+
 const longSimulations = {
-  'simulated verdicts': 'monitor/distributed/verdicts/{outages,protection,scale-out,scenarios}.test.ts',
-  'simulated outages of monitors and paths':
-    'monitor/distributed/verdicts/{blindness,silence,slow-paths}.test.ts',
-  'simulated groups and sites':
-    'monitor/distributed/{ownership/cut-off,ownership/make-before-break,sites/scenarios,testing/simulation}.test.ts',
-  'simulated snapshots': 'monitor/snapshot-sync/scenarios.test.ts',
-  'random CDNs': 'monitor/distributed/verdicts/random-faults.test.ts',
-  'seeds that found faults': 'monitor/distributed/verdicts/found-faults.test.ts',
+  'simulated verdicts': `${SCENARIOS}/{outages,protection,scale-out,verdicts}.test.ts`,
+  'simulated outages of monitors and paths': `${SCENARIOS}/{blindness,silence,slow-paths}.test.ts`,
+  'simulated groups and sites': 'e2e/simulation/**/{cut-off,make-before-break,sites,simulation}.test.ts',
+  'simulated snapshots': `${SCENARIOS}/snapshots.test.ts`,
+  'random CDNs': `${SCENARIOS}/random-faults.test.ts`,
+  'seeds that found faults': `${SCENARIOS}/found-faults.test.ts`,
 };
 
 /** The tests of the simulation. Those of one entry share a process, because the monitor's code takes long to warm up. */
 export const simulations = {
   ...longSimulations,
-  'sample of the simulation':
-    'monitor/distributed/{ownership/takeovers,verdicts/evidence,verdicts/mistakes,verdicts/random-sample}.test.ts',
+  'sample of the simulation': `${SCENARIOS}/{takeovers,evidence,mistakes,random-sample}.test.ts`,
 };
 
 /** The `*.itest.ts` that `npm test` runs. They must need neither root nor other programs. */
@@ -37,9 +36,9 @@ export const leftToRest: readonly string[] = [
   'scripts/release/workflows.test.ts',
   'scripts/promises/released-lists.test.ts',
   // The certificates of sites need openssl.
-  'monitor/check/certificates.test.ts',
-  'monitor/distributed/sites/certificate-files.test.ts',
-  'monitor/serve/distributed/site-listener.test.ts',
+  'monitor/commands/check/certificates.test.ts',
+  'monitor/fleet/sites/certificate-files.test.ts',
+  'monitor/serve/fleet/site-listener.test.ts',
 ];
 
 export const startsPrograms = (file: string): boolean => file.endsWith('.itest.ts');

@@ -1,6 +1,6 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
+import type { Coordinates } from '../snapshot/monitoring.ts';
 import { byByteOrder } from '../strings.ts';
-import type { Coordinates } from '../traffic-ops/monitoring.ts';
 import { shareOut, UNASSIGNED } from './share-out.ts';
 
 /** The location of a monitor group. */

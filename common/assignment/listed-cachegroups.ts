@@ -1,6 +1,6 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
-import type { MonitoringConfig } from '../traffic-ops/monitoring.ts';
-import { CACHEGROUPS_PREFIX, SITE_PREFIX } from '../traffic-ops/parameters.ts';
+import type { MonitoringConfig } from '../snapshot/monitoring.ts';
+import { CACHEGROUPS_PREFIX, SITE_PREFIX } from '../snapshot/parameters.ts';
 import { nameFinder, typedNames } from '../typed-names.ts';
 
 /** The prefix of all parameters about distributed mode. */

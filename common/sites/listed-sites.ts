@@ -2,9 +2,9 @@ import { isUnplaced, unplacedWarning } from '../assignment/closest.ts';
 import { cachegroupFinder } from '../assignment/listed-cachegroups.ts';
 import { type GroupName, groupName } from '../ids.ts';
 import { getOrCreate } from '../maps.ts';
+import type { Coordinates, MonitoringConfig } from '../snapshot/monitoring.ts';
+import { SITE_PREFIX } from '../snapshot/parameters.ts';
 import { byByteOrder } from '../strings.ts';
-import type { Coordinates, MonitoringConfig } from '../traffic-ops/monitoring.ts';
-import { SITE_PREFIX } from '../traffic-ops/parameters.ts';
 import { nameFinder, typedNames } from '../typed-names.ts';
 import { withoutCredentials, withoutCredentialsInText } from '../url-credentials.ts';
 

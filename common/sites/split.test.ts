@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { decodeMonitoring } from '../traffic-ops/decode-monitoring.ts';
+import { decodeMonitoring } from '../snapshot/decode-monitoring.ts';
 import { monitoringDocument } from '../traffic-ops/testing/fixtures.ts';
 import { splitAmongSites } from './split.ts';
 

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
+import { cachegroupPlaces } from '../assignment/cachegroup-places.ts';
 import { distanceKm, placeAt } from '../assignment/closest.ts';
 import { listedCachegroups } from '../assignment/listed-cachegroups.ts';
 import { type CachegroupName, type GroupName, groupName } from '../ids.ts';
+import type { MonitoringConfig } from '../snapshot/monitoring.ts';
+import { CACHEGROUPS_PREFIX, SITE_PREFIX } from '../snapshot/parameters.ts';
 import { byByteOrder, stableHash } from '../strings.ts';
-import { cachegroupPlaces } from '../traffic-ops/cachegroup-places.ts';
-import type { MonitoringConfig } from '../traffic-ops/monitoring.ts';
-import { CACHEGROUPS_PREFIX, SITE_PREFIX } from '../traffic-ops/parameters.ts';
 import { nameFinder } from '../typed-names.ts';
 import { listedSites, type Site } from './listed-sites.ts';
 

@@ -1,4 +1,4 @@
-import type { MonitorParameters } from './parameters.ts';
+import type { MonitorParameters } from '../snapshot/parameters.ts';
 
 /** Delays between logins and between polls. These functions are pure: the random number is an argument. */
 

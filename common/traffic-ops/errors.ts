@@ -1,5 +1,5 @@
+import type { CrConfigStats } from '../snapshot/monitoring.ts';
 import { TOO_LARGE_PAUSE_MS } from './backoff.ts';
-import type { CrConfigStats } from './monitoring.ts';
 
 export type TrafficOpsErrorKind =
   /** The configured URL is invalid. */

@@ -3,9 +3,9 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { feedHarness, until } from '../snapshot/testing/feed-harness.ts';
 import { type Clock, systemClock } from '../time.ts';
 import { HttpExchange } from './exchange.ts';
-import { feedHarness, until } from './testing/feed-harness.ts';
 
 const LIMIT = 100_000;
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { feedHarness, until } from '../snapshot/testing/feed-harness.ts';
 import { ManualClock } from '../testing/manual-time.ts';
 import { retryAfterMs } from './backoff.ts';
-import { feedHarness, until } from './testing/feed-harness.ts';
 
 test('Retry-After is read as seconds or as a date, up to five minutes', () => {
   const nowMs = Date.UTC(2026, 0, 1);

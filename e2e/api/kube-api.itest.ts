@@ -5,7 +5,7 @@ import type { KubeApi } from '../../common/kube/api.ts';
 import { isConflict, isForbidden, isInvalid, isNotFound } from '../../common/kube/api-error.ts';
 import { CONFIG_MAPS, type ConfigMap, type ResourceKind } from '../../common/kube/objects.ts';
 import type { KubeTransport } from '../../common/kube/transport.ts';
-import type { Wire } from '../../operator/kube/wire.ts';
+import type { Wire } from '../../operator/api/wire.ts';
 import { programSets } from '../tools/programs.ts';
 import { whyMissing } from '../tools/tools.ts';
 import { ControlPlane } from './control-plane.ts';

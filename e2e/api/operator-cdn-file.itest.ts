@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { withCaches } from '../../common/cdn-file/testing/examples.ts';
+import { withCaches } from '../../common/snapshot/cdn-file/testing/examples.ts';
 import { describeOnGround } from './on-ground.ts';
 
 describeOnGround('the operator with a CDN file', (at) => {

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { cachegroupName, monitorName } from '../../common/ids.ts';
-import { SITE_PREFIX } from '../../common/traffic-ops/parameters.ts';
+import { SITE_PREFIX } from '../../common/snapshot/parameters.ts';
 import { MonitorProcess, writeMonitorFiles } from '../../sim/monitor-process.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { SiteBalancer } from '../../sim/sites/balancer.ts';

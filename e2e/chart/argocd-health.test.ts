@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { describe, test } from 'node:test';
 import { load } from 'js-yaml';
 import { updateConditions } from '../../operator/reconcile/conditions.ts';
-import { buildConditions, type ConditionFacts } from '../../operator/reconcile/group-conditions.ts';
+import { buildConditions, type ConditionFacts } from '../../operator/reconcile/status/group-conditions.ts';
 import { member, well } from '../../operator/reconcile/testing/condition-facts.ts';
 import { readProjectFile } from '../../scripts/project-files.ts';
 

@@ -3,7 +3,7 @@ import { after, before, describe, test } from 'node:test';
 import type { V1IngressSpec } from '@kubernetes/client-node';
 import { load, loadAll } from 'js-yaml';
 import { readStaticPages } from '../../monitor/serve/http/static-pages.ts';
-import { readSettings } from '../../operator/settings.ts';
+import { readSettings } from '../../operator/config/settings.ts';
 import { listProjectFiles, readProjectFile } from '../../scripts/project-files.ts';
 import { programSets } from '../tools/programs.ts';
 import { findTools } from '../tools/tools.ts';

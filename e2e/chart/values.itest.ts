@@ -4,7 +4,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { load } from 'js-yaml';
-import { EXAMPLE } from '../../common/cdn-file/testing/examples.ts';
+import { EXAMPLE } from '../../common/snapshot/cdn-file/testing/examples.ts';
 import { programSets } from '../tools/programs.ts';
 import { findTools, whyMissing } from '../tools/tools.ts';
 import { chartFolder, Helm, type Values } from './helm.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { SITE_PREFIX } from '../../common/snapshot/parameters.ts';
 import { reportTime } from '../../common/testing/timings.ts';
-import { SITE_PREFIX } from '../../common/traffic-ops/parameters.ts';
 import { ask } from '../../monitor/testing/asking.ts';
 import type { TrafficMonitorGroupStatus } from '../../operator/api/v1alpha1/trafficmonitorgroup.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';

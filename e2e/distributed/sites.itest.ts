@@ -4,7 +4,7 @@ import { cacheName } from '../../common/ids.ts';
 import { disagreeingSites } from '../../common/sites/site-status.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { MonitorClients } from '../../monitor/links/site-client.ts';
+import { MonitorClients } from '../../monitor/fleet/links/site-client.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { hasOpenssl, SiteAuthority } from '../../sim/sites/certificates.ts';

@@ -4,8 +4,8 @@ import { it } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { isFullRun } from '../../common/testing/full-run.ts';
 import { until } from '../../common/testing/waiting.ts';
-import type { CacheReport } from '../../monitor/status/cache-report.ts';
-import { askStatus } from '../../monitor/status/status.ts';
+import type { CacheReport } from '../../monitor/commands/status/cache-report.ts';
+import { askStatus } from '../../monitor/commands/status/status.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { Fleet, type FleetMonitor } from './testing/fleet.ts';
 

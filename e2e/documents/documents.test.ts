@@ -128,7 +128,7 @@ test('docs/image.md lists the build arguments of the Dockerfile', () => {
 
 test('docs/routes.md and the OpenAPI description list exactly the routes of the monitor', () => {
   const sources = listProjectFiles().filter((file) =>
-    /^monitor\/(serve|stats|distributed|values|group-statistics)\/(?!testing\/)[\w/-]+\.ts$/.test(file),
+    /^monitor\/(serve|stats|fleet|history)\/(?!testing\/)[\w/-]+\.ts$/.test(file),
   );
   const routesIn = (file: string): readonly string[] =>
     readProjectFile(file).match(/(?<=['`])\/(publish|api)\/[\w.-]+(?=['`?])/g) ?? [];

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import os from 'node:os';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { withCaches } from '../../common/cdn-file/testing/examples.ts';
+import { withCaches } from '../../common/snapshot/cdn-file/testing/examples.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ask } from '../../monitor/testing/asking.ts';
 import { MonitorChild } from '../../monitor/testing/monitor-child.ts';

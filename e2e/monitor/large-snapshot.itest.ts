@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { MAX_INLINE_BYTES } from '../../common/traffic-ops/load-documents.ts';
+import { MAX_INLINE_BYTES } from '../../common/snapshot/feed/load-documents.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { build } from '../../scripts/build/build.ts';
 import { SimulatedCdn } from '../../sim/index.ts';

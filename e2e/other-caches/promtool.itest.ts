@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { randomRuns, seed } from '../../common/testing/full-run.ts';
 import { finish } from '../../common/work.ts';
-import { readSamples } from '../../monitor/parse/prometheus/text-format.ts';
+import { readSamples } from '../../monitor/parse/prometheus-text-format.ts';
 import { missingPromtool } from '../rules/promtool.ts';
 import { metricTexts } from './metric-texts.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { readSnapshotState } from '../../monitor/snapshot-sync/state-format.ts';
+import { readSnapshotState } from '../../monitor/fleet/snapshot-sync/state-format.ts';
 import { releases } from '../../scripts/promises/releases.ts';
 import { freePort } from '../../sim/listening.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';

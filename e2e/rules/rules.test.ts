@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { before, describe, it } from 'node:test';
-import { COMPARE_METRICS } from '../../monitor/compare/comparison-report.ts';
+import { COMPARE_METRICS } from '../../monitor/commands/compare/comparison-report.ts';
 import {
   CACHE_METRICS,
   MAX_NAMED_SERVICES,
@@ -13,7 +13,7 @@ import { MetricsRegistry } from '../../monitor/serve/metrics/registry.ts';
 import { checkTable } from '../../monitor/serve/testing/checked-table.ts';
 import { metricList } from '../../monitor/serve/testing/metric-list.ts';
 import { monitorOf } from '../../monitor/serve/testing/monitor-state.ts';
-import { GroupMetrics } from '../../operator/serve/group-metrics.ts';
+import { GroupMetrics } from '../../operator/reconcile/group-metrics.ts';
 import { OperatorMetrics } from '../../operator/serve/metrics.ts';
 import { metricNamesIn, metricOf } from './metric-names.ts';
 import {

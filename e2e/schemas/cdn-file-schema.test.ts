@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Ajv } from 'ajv';
 import { load } from 'js-yaml';
-import { EXAMPLE } from '../../common/cdn-file/testing/examples.ts';
-import { translateCdnFile } from '../../common/cdn-file/translate.ts';
+import { EXAMPLE } from '../../common/snapshot/cdn-file/testing/examples.ts';
+import { translateCdnFile } from '../../common/snapshot/cdn-file/translate.ts';
 import { readProjectFile } from '../../scripts/project-files.ts';
 import { codeIn } from '../documents/markdown.ts';
 

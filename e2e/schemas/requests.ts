@@ -1,8 +1,8 @@
 /** The requests with which the test covers the OpenAPI description. */
 import http from 'node:http';
 import https from 'node:https';
-import { reportPath } from '../../monitor/distributed/verdicts/report-format.ts';
-import type { OpenApiDocument } from '../../scripts/schemas/openapi/document.ts';
+import type { OpenApiDocument } from '../../monitor/api/document.ts';
+import { reportPath } from '../../monitor/fleet/reports/report-format.ts';
 import type { Received } from './response-checker.ts';
 
 export interface Port {

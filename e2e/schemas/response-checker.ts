@@ -1,9 +1,9 @@
 /** Checks responses against the OpenAPI description, and records which parts of it they have confirmed. */
 import assert from 'node:assert/strict';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
-import type { OpenApiDocument } from '../../scripts/schemas/openapi/document.ts';
-import type { Content, Operation } from '../../scripts/schemas/openapi/operation.ts';
-import type { Fields, Schema } from '../../scripts/schemas/openapi/shapes.ts';
+import type { OpenApiDocument } from '../../monitor/api/document.ts';
+import type { Content, Operation } from '../../monitor/api/operation.ts';
+import type { Fields, Schema } from '../../monitor/api/shapes.ts';
 
 export interface Received {
   readonly status: number;
@@ -47,7 +47,7 @@ export class ResponseChecker {
     const isTemplate = (path: string): boolean =>
       path.replace(/\{\w+\}$/, '*') === plain.replace(/[^/]+$/, '*');
     const found = plain in this.#document.paths ? plain : Object.keys(this.#document.paths).find(isTemplate);
-    return found ?? assert.fail(`${plain} is not described: add it in scripts/schemas/openapi`);
+    return found ?? assert.fail(`${plain} is not described: add it in monitor/api`);
   }
 
   operationOf(url: string): Operation {

@@ -1,5 +1,5 @@
 import { isInteger } from '../../common/json/fields.ts';
-import { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
+import { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { LogLocation } from './settings.ts';
 
 /** The documentation of a key. The tables in docs/configuration.md and the JSON schemas are generated from it. */

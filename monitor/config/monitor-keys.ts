@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { LISTEN_RULE, listenAddress } from '../../common/listen-address.ts';
+import { SHRINK_HOLD_MS } from '../../common/snapshot/guards/shrink-guard.ts';
 import { MAX_RESPONSE_BYTES } from '../../common/traffic-ops/response-body.ts';
-import { SHRINK_HOLD_MS } from '../../common/traffic-ops/shrink-guard.ts';
 import { typedNames } from '../../common/typed-names.ts';
 import {
   MONITOR_RULE,

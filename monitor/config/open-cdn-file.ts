@@ -1,9 +1,9 @@
 import { setTimeout } from 'node:timers/promises';
-import { type CdnFile, CdnFileError, type FileVersion } from '../../common/cdn-file/cdn-file.ts';
-import { FileOnDisk } from '../../common/cdn-file/file-on-disk.ts';
-import { loadCdnFile } from '../../common/cdn-file/load-cdn-file.ts';
 import { type Log, messageOf } from '../../common/log.ts';
-import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { type CdnFile, CdnFileError, type FileVersion } from '../../common/snapshot/cdn-file/cdn-file.ts';
+import { FileOnDisk } from '../../common/snapshot/cdn-file/file-on-disk.ts';
+import { loadCdnFile } from '../../common/snapshot/feed/load-cdn-file.ts';
+import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import { SettingsError } from './read-keys.ts';
 import { cdnFileName, type Settings, shortHostname } from './settings.ts';
 
@@ -23,7 +23,7 @@ const PAUSE_MS = 200;
 export async function openCdnFile({ monitor, ops }: Settings, client: Client): Promise<CdnFile> {
   if (ops.cdnConfigMap === '') return new FileOnDisk(ops.cdnFile);
   // Only a monitor in a cluster needs this module.
-  const { openInPod } = await import('../../common/cdn-file/file-in-config-map.ts');
+  const { openInPod } = await import('../../common/snapshot/cdn-file/file-in-config-map.ts');
   return openInPod(ops.cdnConfigMap, { directory: monitor.serviceAccountDir, ...client });
 }
 

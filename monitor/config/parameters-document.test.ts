@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { decodeMonitoring, MonitoringError } from '../../common/traffic-ops/decode-monitoring.ts';
+import { decodeMonitoring, MonitoringError } from '../../common/snapshot/decode-monitoring.ts';
 import {
   CACHE_PARAMETERS,
   CACHEGROUPS_PREFIX,
@@ -9,7 +9,7 @@ import {
   type ParameterValue,
   SITE_PREFIX,
   THRESHOLD_PREFIX,
-} from '../../common/traffic-ops/parameters.ts';
+} from '../../common/snapshot/parameters.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
 import { COMPUTED_STATS } from '../health/thresholds.ts';
 

@@ -1,6 +1,6 @@
 import os from 'node:os';
+import type { PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { ClientCertificate } from '../../common/traffic-ops/client-certificate.ts';
-import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 
 /** With `optimistic`, a cache is up if any monitor sees it up; with `pessimistic`, only if all do. */
 export type HealthProtocol = 'optimistic' | 'pessimistic';

@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName } from '../../common/ids.ts';
-import {
-  decodeCrConfigServices,
-  needsCrConfigServices,
-} from '../../common/traffic-ops/cr-config-services.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { decodeCrConfigServices, needsCrConfigServices } from '../../common/snapshot/cr-config-services.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { deliveryServicesByCache } from './assigned-caches.ts';
 import { serverOf, serviceIds } from './testing/builders.ts';
 import { monitoringOf } from './testing/monitoring.ts';

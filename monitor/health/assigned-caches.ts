@@ -1,7 +1,7 @@
 import type { CachegroupName, CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { StringInterner } from '../../common/strings.ts';
-import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 
 /**
  * Returns the delivery services of each cache: those assigned to it, and those whose topology includes its

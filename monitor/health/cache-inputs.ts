@@ -1,5 +1,5 @@
 /** What changes the state of a cache, apart from its polls. */
-import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from './cache-state.ts';
 import type { AvailabilityEvent } from './events.ts';
 import type { PollerName } from './parsed-poll.ts';

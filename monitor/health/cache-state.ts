@@ -1,7 +1,7 @@
 /** The state of a cache, as readers see it. Only `TrackedCache` writes it. */
 
 import type { GroupName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { reachedFrom } from './findings.ts';
 import type { Hold } from './hold.ts';
 import type { PollResults } from './local-polls.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
+import type { ServerStatus } from '../../common/snapshot/monitoring.ts';
 import { hasOwnVerdict } from './cache-state.ts';
 import { statusText } from './status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, networkInterface } from './testing/builders.ts';

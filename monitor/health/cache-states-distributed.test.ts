@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { parseStatusText } from '../compat/status-texts.ts';
 import { hasOwnVerdict, isPolledLocally } from './cache-state.ts';
 import type { HealthConfig } from './cache-states.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
+import { parseStatusText } from './parse-status-text.ts';
 import { NO_PROTECTION } from './protection.ts';
 import { statusText } from './status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache } from './testing/builders.ts';

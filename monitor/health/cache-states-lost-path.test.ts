@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
 import {
   cacheServer,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
+import type { Threshold } from '../../common/snapshot/monitoring.ts';
 import { judgedBy } from './cache-state.ts';
 import { CacheStates } from './cache-states.ts';
 import type { AvailabilityEvent } from './events.ts';

@@ -1,8 +1,8 @@
 /** The reason for a verdict, as data. `status-text.ts` turns it into the published text. */
 
 import type { GroupName } from '../../common/ids.ts';
-import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { ServerStatus } from '../../common/snapshot/monitoring.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { Hold } from './hold.ts';
 import type { Violation } from './thresholds.ts';
 

@@ -1,4 +1,4 @@
-import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { Cause, PollCause } from './cause.ts';
 import { described, findingsOf } from './findings.ts';
 import { errorsText, type Hold, holdText, isActive, isEjected, nextHold, remainingHold } from './hold.ts';

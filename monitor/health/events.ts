@@ -1,5 +1,5 @@
-import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { CacheType } from '../../common/snapshot/monitoring.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { statusText } from './status-text.ts';
 import type { Verdict } from './verdict.ts';

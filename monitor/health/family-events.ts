@@ -1,4 +1,4 @@
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { AvailabilityEvent } from './events.ts';
 import type { Verdict } from './verdict.ts';
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Threshold } from '../../common/snapshot/monitoring.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { Sample } from '../parse/sample.ts';
 import { ErrorWindow, type ResponseCounts, responseCounts } from './error-window.ts';
 import { LastValues, REMEMBERED_POLLS } from './last-values.ts';

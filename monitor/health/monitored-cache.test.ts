@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
-import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
+import type { CacheServer } from '../../common/snapshot/monitoring.ts';
 import { planMonitoredCache } from './monitored-cache.ts';
 import { bothFamilies, networkInterface, profileOf, serverOf, serviceIds } from './testing/builders.ts';
 import { monitoringOf } from './testing/monitoring.ts';

@@ -8,8 +8,8 @@ import {
   parseCacheType,
   parseServerStatus,
   type Threshold,
-} from '../../common/traffic-ops/monitoring.ts';
-import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
+} from '../../common/snapshot/monitoring.ts';
+import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import { type Protection, protectionOf } from './protection.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from './thresholds.ts';
 import type { HealthRules } from './verdict.ts';

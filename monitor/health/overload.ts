@@ -3,7 +3,7 @@
  * usable payload is unmeasured. It may be overloaded, so it counts as such, but is never held.
  */
 
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { Cause, Findings } from './cause.ts';
 import { isUpOver } from './family-events.ts';
 import { described, findingsOf } from './findings.ts';

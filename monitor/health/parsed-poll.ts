@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import type { PollError } from './cause.ts';
 

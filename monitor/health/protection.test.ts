@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Fields } from '../../common/json/fields.ts';
-import { decodeProfile } from '../../common/traffic-ops/decode-servers.ts';
-import { parseHold, parseStatusText } from '../compat/status-texts.ts';
+import { decodeProfile } from '../../common/snapshot/decode-servers.ts';
 import { monitoringConfig } from '../testing/configs.ts';
 import { ErrorWindow, responseCounts } from './error-window.ts';
 import { errorsText, holdText } from './hold.ts';
 import { isOverload } from './overload.ts';
+import { parseHold, parseStatusText } from './parse-status-text.ts';
 import { NO_PROTECTION, protectionOf, protectionWarnings } from './protection.ts';
 
 function read(parameters: object, ofMonitors = {}) {

@@ -1,6 +1,6 @@
 /** Reads the parameters of docs/protection.md. */
-import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
-import { PROTECTION_RANGES, type ProtectionParameter } from '../../common/traffic-ops/parameters.ts';
+import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
+import { PROTECTION_RANGES, type ProtectionParameter } from '../../common/snapshot/parameters.ts';
 
 /** How a cache is protected from its health checks. A value of 0 turns its rule off. */
 export interface Protection {

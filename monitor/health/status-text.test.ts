@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { groupName } from '../../common/ids.ts';
-import { parseStatusText } from '../compat/status-texts.ts';
 import { type Cause, HEALTHY, NO_CAUSE, type PollCause } from './cause.ts';
 import { findingsOf, reachedFrom } from './findings.ts';
+import { parseStatusText } from './parse-status-text.ts';
 import { statusText } from './status-text.ts';
 
 const tooHigh = (stat: string): PollCause => ({

@@ -1,5 +1,5 @@
 /** Writes the status texts of the wire format. They are the Go monitor's. */
-import type { Comparator } from '../../common/traffic-ops/monitoring.ts';
+import type { Comparator } from '../../common/snapshot/monitoring.ts';
 import {
   type Cause,
   HEALTHY,

@@ -1,7 +1,7 @@
 /** Checks the thresholds of a profile, and computes the statistics that they may refer to. */
 
-import type { Comparator, Threshold } from '../../common/traffic-ops/monitoring.ts';
-import type { MEASURED_STATS } from '../../common/traffic-ops/parameters.ts';
+import type { Comparator, Threshold } from '../../common/snapshot/monitoring.ts';
+import type { MEASURED_STATS } from '../../common/snapshot/parameters.ts';
 import { withSign } from '../parse/numbers.ts';
 import type { PayloadStats } from '../parse/payload-stats.ts';
 import { nameInVersion10 } from './renamed-stats.ts';

@@ -1,9 +1,9 @@
-import { movedFamilies } from '../../common/traffic-ops/cache-identity.ts';
+import { movedFamilies } from '../../common/snapshot/cache-identity.ts';
 import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
-} from '../../common/traffic-ops/polling-protocols.ts';
+} from '../../common/snapshot/polling-protocols.ts';
 import type { Ownership, PollEffect, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
 import {
   type CacheState,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Comparator, Threshold } from '../../common/traffic-ops/monitoring.ts';
+import type { Comparator, Threshold } from '../../common/snapshot/monitoring.ts';
 import { violationText } from './status-text.ts';
 import { SECOND, sampleOf, vitals } from './testing/builders.ts';
 import {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import type { NetworkInterface, ServerStatus } from '../../common/traffic-ops/monitoring.ts';
-import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
+import type { NetworkInterface, ServerStatus } from '../../common/snapshot/monitoring.ts';
+import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import { HEALTHY, NO_CAUSE } from './cause.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { statusText } from './status-text.ts';

@@ -1,11 +1,11 @@
 /** Decides whether a cache is up or down after a poll, and why. Start at `judge`. */
 
-import type { NetworkInterface, ServerStatus, Threshold } from '../../common/traffic-ops/monitoring.ts';
+import type { NetworkInterface, ServerStatus, Threshold } from '../../common/snapshot/monitoring.ts';
 import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
-} from '../../common/traffic-ops/polling-protocols.ts';
+} from '../../common/snapshot/polling-protocols.ts';
 import type { PollError } from './cause.ts';
 import {
   type Cause,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deliveryServiceId } from '../../common/ids.ts';
-import { parseStatusText } from '../compat/status-texts.ts';
+import { parseStatusText } from '../health/parse-status-text.ts';
 import { failed } from '../peers/testing/answers.ts';
 import { cacheServer, recordError, recordGood, recordPathLost } from '../testing/configs.ts';
 import { CdnHistory } from './cdn-history.ts';

@@ -2,7 +2,7 @@ import { POLLING_FORMATS } from '../../common/traffic-ops/cache-probes.ts';
 import { astats, astatsDsnames } from './astats.ts';
 import { payloadFormat } from './payload-format.ts';
 import { NO_STATS } from './payload-stats.ts';
-import { prometheus } from './prometheus/prometheus.ts';
+import { prometheus } from './prometheus.ts';
 import type { PayloadFormat, Sample } from './sample.ts';
 import { statsOverHttp } from './stats-over-http.ts';
 import { vstats } from './vstats.ts';

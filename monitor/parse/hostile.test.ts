@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { cacheName } from '../../common/ids.ts';
 import { randomRuns } from '../../common/testing/full-run.ts';
 import { FORMATS, formatNamed } from './formats.ts';
-import { prometheus } from './prometheus/prometheus.ts';
+import { prometheus } from './prometheus.ts';
 import type { ParseOutcome, PayloadFormat } from './sample.ts';
 import { LOADAVG, NET_DEV } from './testing/payloads.ts';
 

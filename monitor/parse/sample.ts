@@ -1,7 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Work } from '../../common/work.ts';
-import type { ShapeMemory } from './fast-json/shape-memory.ts';
 import type { PayloadStats } from './payload-stats.ts';
+import type { ShapeMemory } from './shape-memory.ts';
 
 export type { PayloadStats, StatValue } from './payload-stats.ts';
 

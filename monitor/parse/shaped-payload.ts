@@ -1,10 +1,10 @@
 import type { JsonObject } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
 import type { Work } from '../../common/work.ts';
-import type { ShapeMemory } from './fast-json/shape-memory.ts';
 import { readJsonObject } from './json-value.ts';
 import type { StatTable } from './payload-stats.ts';
 import type { Payload } from './sample.ts';
+import type { ShapeMemory } from './shape-memory.ts';
 
 /** A payload whose statistics were read without the JSON parser. */
 interface ShapedPayload {

@@ -5,7 +5,6 @@ import { STEP_ITEMS, type Work } from '../../common/work.ts';
 import { readCacheBody } from './cache-body.ts';
 import { type BodyKind, bodyKind } from './content-type.ts';
 import { readCsvLines } from './csv-lines.ts';
-import type { FlatMember } from './fast-json/shape-memory.ts';
 import { healthExcerpt } from './health-excerpt.ts';
 import { MAX_INTERFACES } from './limits.ts';
 import { digitsEnd, floatFromText, uint64FromText } from './numbers.ts';
@@ -19,6 +18,7 @@ import {
   type StatValue,
 } from './payload-stats.ts';
 import type { InterfaceCounters, Payload, Sample } from './sample.ts';
+import type { FlatMember } from './shape-memory.ts';
 import { readShaped, shapesFor } from './shaped-payload.ts';
 import { UNKNOWN_SPEED, wholeSpeed } from './speed.ts';
 import { RESPONSE_TIME_STAT, timestampOf } from './timestamp.ts';

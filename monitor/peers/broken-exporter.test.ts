@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseStatusText } from '../compat/status-texts.ts';
 import { isOverload } from '../health/overload.ts';
+import { parseStatusText } from '../health/parse-status-text.ts';
 import { UNMEASURED } from '../health/status-text.ts';
 import { networkInterface } from '../health/testing/builders.ts';
 import { firstOf, ProtectedCdn } from './testing/protected-cdn.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseStatusText } from '../compat/status-texts.ts';
 import type { HealthProtocol } from '../config/settings.ts';
+import { parseStatusText } from '../health/parse-status-text.ts';
 import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { combine } from './combine.ts';

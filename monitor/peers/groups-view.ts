@@ -7,7 +7,7 @@ import {
   type MonitorName,
 } from '../../common/ids.ts';
 import type { SiteStatus } from '../../common/sites/site-status.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import type { PeerStates } from './peer-states.ts';
 
 /** The origin of an assignment: computed from the snapshot, a file, or a ConfigMap read through the API. */

@@ -3,7 +3,7 @@ import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
-} from '../../common/traffic-ops/polling-protocols.ts';
+} from '../../common/snapshot/polling-protocols.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import { isUpOver } from '../health/family-events.ts';
 import type { CombinedCache, CombinedStates } from './combined-states.ts';

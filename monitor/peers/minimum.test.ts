@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { parseStatusText } from '../compat/status-texts.ts';
+import { parseStatusText } from '../health/parse-status-text.ts';
 import { NO_PROTECTION } from '../health/protection.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN } from '../health/verdict.ts';

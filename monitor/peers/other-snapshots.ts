@@ -1,6 +1,6 @@
 /** Fits the results of other monitors to this one's snapshot. */
 import type { CacheName } from '../../common/ids.ts';
-import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import type { PeerAnswer } from './peer-answer.ts';
 
 /** Returns this monitor's name for a cache of another, or null if that one polls another address or port. */

@@ -10,13 +10,13 @@ import { KubeTransport } from '../../common/kube/transport.ts';
 import { resolveNameTo } from '../../common/testing/slow-server.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { TrafficOpsSession } from '../../common/traffic-ops/session.ts';
-import { GroupPeering } from '../distributed/group-peering.ts';
-import { MonitorClient } from '../links/monitor-client.ts';
+import { MonitorClient } from '../fleet/links/monitor-client.ts';
+import { GroupPeering } from '../fleet/peering/group-peering.ts';
+import { Peering } from '../fleet/peering/peering.ts';
 import { answered, connectTo, fetchOver } from '../testing/fetching.ts';
 import { verdictsOf } from '../testing/group-verdicts.ts';
 import { linksOf } from '../testing/links.ts';
 import { httpServer } from '../testing/servers.ts';
-import { Peering } from './peering.ts';
 import { at, edge1, pollingOf } from './testing/polling.ts';
 
 const { signal } = new AbortController();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
-import { decodeCrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { decodeCrConfigServices } from '../../common/snapshot/cr-config-services.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { networkInterface, profileOf, serverOf, serviceIds } from '../health/testing/builders.ts';
 import { monitoringOf, snapshotOf } from '../health/testing/monitoring.ts';
 import { planHealth } from './cache-plan.ts';

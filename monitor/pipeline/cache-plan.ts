@@ -1,12 +1,12 @@
 import type { CacheName } from '../../common/ids.ts';
-import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
-import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
+import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
-} from '../../common/traffic-ops/polling-protocols.ts';
-import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
+} from '../../common/snapshot/polling-protocols.ts';
+import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { deliveryServicesByCache } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { check, smallCdn } from '../check/testing/checking.ts';
-import { ExtraPolls } from '../distributed/extra-polls.ts';
+import { check, smallCdn } from '../commands/check/testing/checking.ts';
+import { ExtraPolls } from '../fleet/extra-polls.ts';
 import { GzipGuard } from '../poll/gzip-guard.ts';
 import { cacheServer, profile, settings, snapshotOf, statesOf } from '../testing/configs.ts';
 import { httpServer } from '../testing/servers.ts';

@@ -2,11 +2,11 @@ import { readFile } from 'node:fs/promises';
 import { type CacheName, cacheName } from '../../common/ids.ts';
 import { Fields } from '../../common/json/fields.ts';
 import { type Log, messageOf } from '../../common/log.ts';
-import { replaceFile } from '../../common/traffic-ops/backup-files.ts';
-import { sharesIn } from '../compat/status-texts.ts';
+import { replaceFile } from '../../common/snapshot/feed/backup-files.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { Hold } from '../health/hold.ts';
 import { errorsText } from '../health/hold.ts';
+import { sharesIn } from '../health/parse-status-text.ts';
 
 export type Holds = ReadonlyMap<CacheName, Hold>;
 

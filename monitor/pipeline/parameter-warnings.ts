@@ -1,14 +1,14 @@
 /** Finds the parameters in Traffic Ops that have no effect, as far as that needs no poll. */
 
-import { closestName } from '../../common/spelling.ts';
-import type { MonitoringConfig, Threshold } from '../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig, Threshold } from '../../common/snapshot/monitoring.ts';
 import {
   CACHE_PARAMETERS,
   CACHEGROUPS_PREFIX,
   MONITOR_PARAMETERS,
   SITE_PREFIX,
   THRESHOLD_PREFIX,
-} from '../../common/traffic-ops/parameters.ts';
+} from '../../common/snapshot/parameters.ts';
+import { closestName } from '../../common/spelling.ts';
 import { withoutCredentialsInText } from '../../common/url-credentials.ts';
 import { COMPUTED_STATS, isComputedStat, isTextualStat } from '../health/thresholds.ts';
 

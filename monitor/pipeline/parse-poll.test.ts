@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { monotonicNow } from '../../common/time.ts';
-import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
+import { ShapeMemory } from '../parse/shape-memory.ts';
 import { CachePoller, type PollResult } from '../poll/cache-poller.ts';
 import type { FetchOutcome } from '../poll/exchange.ts';
 import { httpServer } from '../testing/servers.ts';

@@ -1,13 +1,13 @@
 /** Turns a finished poll into a parsed one. */
 
-import { usesNetwork } from '../../common/traffic-ops/cache-probes.ts';
+import { usesNetwork } from '../../common/snapshot/cache-probes.ts';
 import { finish, oneStep, type Work } from '../../common/work.ts';
 import type { PollError } from '../health/cause.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
 import { UNMEASURED } from '../health/status-text.ts';
-import type { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
+import type { ShapeMemory } from '../parse/shape-memory.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import { isNoResponse } from '../poll/fetch-failure.ts';
 import type { Response } from './poll-review.ts';

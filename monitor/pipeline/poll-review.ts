@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { PathTime } from '../poll/path-time.ts';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Fields } from '../../common/json/fields.ts';
+import { pollingProblem } from '../../common/snapshot/cache-probes.ts';
+import { decodeProfile } from '../../common/snapshot/decode-servers.ts';
+import type { Profile } from '../../common/snapshot/monitoring.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { pollingProblem } from '../../common/traffic-ops/cache-probes.ts';
-import { decodeProfile } from '../../common/traffic-ops/decode-servers.ts';
-import type { Profile } from '../../common/traffic-ops/monitoring.ts';
-import { ExtraPolls } from '../distributed/extra-polls.ts';
-import type { ExtraPollResult } from '../distributed/verdicts/probes.ts';
+import { ExtraPolls } from '../fleet/extra-polls.ts';
+import type { ExtraPollResult } from '../fleet/verdicts/probes.ts';
 import { statusText } from '../health/status-text.ts';
 import { planTarget, sameTarget, statTarget } from '../poll/poll-targets.ts';
 import { monitorConfigParts } from '../serve/config-documents.ts';

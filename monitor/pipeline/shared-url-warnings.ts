@@ -1,7 +1,7 @@
 /** Finds caches whose polls are answered by one server, so that a dead one stays available. */
 import type { CacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
-import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
 import type { PollTarget, Probe } from '../poll/poll-targets.ts';
 import { counted } from './cache-plan.ts';
 

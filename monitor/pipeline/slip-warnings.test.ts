@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cdnName, monitorName } from '../../common/ids.ts';
 import { listedSites } from '../../common/sites/listed-sites.ts';
-import { decodeMonitoring } from '../../common/traffic-ops/decode-monitoring.ts';
+import { decodeMonitoring } from '../../common/snapshot/decode-monitoring.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
-import { computeAssignment } from '../distributed/assignment/from-snapshot.ts';
+import { computeAssignment } from '../fleet/assignment/from-snapshot.ts';
 import { slipWarnings } from './slip-warnings.ts';
 
 const INTERVALS = { 'peers.polling.interval': 3000, 'health.polling.interval': 6000 };

@@ -1,6 +1,6 @@
 /** Finds values in Traffic Ops that are valid, but probably not what their author meant. */
-import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
-import type { MonitorParameter } from '../../common/traffic-ops/parameters.ts';
+import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
+import type { MonitorParameter } from '../../common/snapshot/parameters.ts';
 import { protectionOf } from '../health/protection.ts';
 import { counted } from './cache-plan.ts';
 

@@ -1,6 +1,6 @@
 /** Finds thresholds and limits that can never apply, given the type, format and timeout of their polls. */
 import type { DeliveryServiceId } from '../../common/ids.ts';
-import type { MonitoringConfig, Profile, Threshold } from '../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig, Profile, Threshold } from '../../common/snapshot/monitoring.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { hasFixedValues } from '../parse/formats.ts';
 import { timeoutOf } from '../poll/poll-targets.ts';

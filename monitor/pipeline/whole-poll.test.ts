@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
-import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
+import { ShapeMemory } from '../parse/shape-memory.ts';
 import { CachePoller, type PollResult } from '../poll/cache-poller.ts';
 import { planTarget, sameTarget } from '../poll/poll-targets.ts';
 import { cacheServer, snapshotOf } from '../testing/configs.ts';

@@ -1,6 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow, type Timers } from '../../common/time.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { Backlog } from './backlog.ts';
 import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';

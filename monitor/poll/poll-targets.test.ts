@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, profileName } from '../../common/ids.ts';
-import { cacheUrl, healthTemplate } from '../../common/traffic-ops/health-url.ts';
-import type { CacheServer, Profile } from '../../common/traffic-ops/monitoring.ts';
-import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
-import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
+import { cacheUrl, healthTemplate } from '../../common/snapshot/health-url.ts';
+import type { CacheServer, Profile } from '../../common/snapshot/monitoring.ts';
+import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
+import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import { cacheServer, monitoringConfig, networkInterface, profile } from '../testing/configs.ts';
 import { type PollTarget, planTargets, sameTarget, statUrl } from './poll-targets.ts';
 

@@ -1,15 +1,16 @@
 import type { CacheName } from '../../common/ids.ts';
-import { POLLING_FORMATS, type Probe, planProbes } from '../../common/traffic-ops/cache-probes.ts';
+import { type Probe, planProbes } from '../../common/snapshot/cache-probes.ts';
 import {
   type CacheServer,
   type MonitoringConfig,
   type Profile,
   parseServerStatus,
   type ServerStatus,
-} from '../../common/traffic-ops/monitoring.ts';
-import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
+} from '../../common/snapshot/monitoring.ts';
+import type { PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
+import { POLLING_FORMATS } from '../../common/traffic-ops/cache-probes.ts';
 
-export type { Probe } from '../../common/traffic-ops/cache-probes.ts';
+export type { Probe } from '../../common/snapshot/cache-probes.ts';
 
 /** One cache, and how to poll it. */
 export interface PollTarget {

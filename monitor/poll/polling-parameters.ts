@@ -1,4 +1,4 @@
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 
 export interface PollingParameters {
   /** Time between two health polls of one cache. */

@@ -2,8 +2,8 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import { cacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
-import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
-import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { statusText } from '../health/status-text.ts';
 import type { Route } from './http/app.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { parseStatusText } from '../compat/status-texts.ts';
+import { NO_VALUES } from '../fleet/values/cache-values.ts';
+import { parseStatusText } from '../health/parse-status-text.ts';
 import { cacheServer, statesOf } from '../testing/configs.ts';
-import { NO_VALUES } from '../values/cache-values.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 
 const edge1 = cacheName('edge-1');

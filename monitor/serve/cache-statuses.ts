@@ -1,10 +1,10 @@
-import type { NetworkInterface } from '../../common/traffic-ops/monitoring.ts';
+import type { NetworkInterface } from '../../common/snapshot/monitoring.ts';
+import type { CacheValues } from '../fleet/values/cache-values.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { judgedBy } from '../health/cache-state.ts';
 import { float64, int64 } from '../health/go-numbers.ts';
 import { statusText } from '../health/status-text.ts';
 import { interfaceVitals, type Vitals } from '../health/vitals.ts';
-import type { CacheValues } from '../values/cache-values.ts';
 import { objectParts } from './http/pieces.ts';
 import { type Marks, type MarksOf, NO_MARKS } from './protection-marks.ts';
 

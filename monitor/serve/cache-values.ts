@@ -1,4 +1,3 @@
-import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
 import {
   type CacheValues,
   isAnswered,
@@ -7,7 +6,8 @@ import {
   prefersOwnValues,
   type Substitute,
   withCapacityOf,
-} from '../values/cache-values.ts';
+} from '../fleet/values/cache-values.ts';
+import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
 import type { Served } from './served.ts';
 import { reportedKbps } from './totals.ts';
 

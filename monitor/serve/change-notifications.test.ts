@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { HttpClient } from '../../common/http/client.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { ChangeListener } from '../poll/change-listener.ts';
+import { ChangeListener } from '../fleet/links/change-listener.ts';
 import { ask } from '../testing/asking.ts';
 import { httpServer, type RunningServer } from '../testing/servers.ts';
 import { ChangeNotifications, SPACING_MS } from './change-notifications.ts';

@@ -1,5 +1,5 @@
-import { encodeCache } from '../../common/traffic-ops/decode-servers.ts';
-import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
+import { encodeCache } from '../../common/snapshot/decode-servers.ts';
+import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
 import { withoutCredentials, withoutCredentialsInText } from '../../common/url-credentials.ts';
 import type { OpsSettings } from '../config/settings.ts';
 import { int64 } from '../health/go-numbers.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, deliveryServiceId, monitorName, profileName } from '../../common/ids.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
+import { ownValues } from '../fleet/values/cache-values.ts';
 import { EventRing } from '../health/events.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
@@ -15,7 +16,6 @@ import {
   settings,
   statesOf,
 } from '../testing/configs.ts';
-import { ownValues } from '../values/cache-values.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { configDoc, monitorConfigParts } from './config-documents.ts';
 import { eventLog } from './events.ts';

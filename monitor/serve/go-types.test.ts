@@ -8,7 +8,7 @@ import {
   monitorName,
   profileName,
 } from '../../common/ids.ts';
-import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import { finish } from '../../common/work.ts';
 import { EventRing } from '../health/events.ts';
 import type { PollerName } from '../health/parsed-poll.ts';
@@ -27,7 +27,7 @@ import {
   statesOf,
 } from '../testing/configs.ts';
 import { parseQuery } from './http/url.ts';
-import { createRoutes } from './routes.ts';
+import { createRoutes } from './routing/routes.ts';
 import type { Served } from './served.ts';
 import { goDocuments, otherRoutes } from './testing/go-documents.ts';
 import { float64, int64, literalJson, string, struct, time, uint64 } from './testing/go-types.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cdnName, groupName, monitorName } from '../../common/ids.ts';
-import { parseStatusText } from '../compat/status-texts.ts';
-import type { Assignment } from '../distributed/assignment/offers.ts';
-import { groupsView } from '../distributed/groups-view.ts';
+import type { Assignment } from '../fleet/assignment/offers.ts';
+import { groupsView } from '../fleet/groups-view.ts';
+import { parseStatusText } from '../health/parse-status-text.ts';
 import { legacyView } from '../peers/groups-view.ts';
 import { NO_ANSWER } from '../peers/peer-answer.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
+import type { CacheType } from '../../common/snapshot/monitoring.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
 import type { Reply } from './http/reply.ts';

@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
+import type { CacheType } from '../../common/snapshot/monitoring.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { commonDate } from './http/json-text.ts';
 import { badRequest, json, type Reply } from './http/reply.ts';

@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { parseStatusText } from '../compat/status-texts.ts';
+import { ownValues } from '../fleet/values/cache-values.ts';
 import type { ErrorShares } from '../health/hold.ts';
 import { errorsText, holdText } from '../health/hold.ts';
+import { parseStatusText } from '../health/parse-status-text.ts';
 import { CdnHistory } from '../history/cdn-history.ts';
 import type { Outlier } from '../peers/error-outliers.ts';
 import { cacheServer, profile, statesOf } from '../testing/configs.ts';
-import { ownValues } from '../values/cache-values.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { parseQuery } from './http/url.ts';
 import { protectionValues } from './metrics/protection.ts';
 import { cacheValues } from './metrics/values.ts';
 import { type MarksOf, marksOf } from './protection-marks.ts';
 import { NOW_MS } from './testing/monitor-state.ts';
+import type { Usage } from './usage.ts';
 import { type CacheTableSource, cacheDetail, cacheTable } from './web-ui/caches.ts';
 import { countCaches } from './web-ui/overview.ts';
-import type { Usage } from './web-ui/usage.ts';
 
 const FULL = 'loadavg too high (30.00 > 25.00)';
 const KEPT = `REPORTED - kept available: only 2 of 4 caches pass their thresholds; ${FULL}`;

@@ -1,14 +1,14 @@
 /** `/api/targets`: the caches in the format of Prometheus's HTTP service discovery. */
-import { planProbes } from '../../common/traffic-ops/cache-probes.ts';
-import type { CacheServer, Profile } from '../../common/traffic-ops/monitoring.ts';
-import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
+import { planProbes } from '../../common/snapshot/cache-probes.ts';
+import type { CacheServer, Profile } from '../../common/snapshot/monitoring.ts';
+import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import type { CacheState } from '../health/cache-state.ts';
+import { CACHE_FILTERS, cacheFilter, type TableState, tableState } from './cache-filter.ts';
 import type { Route } from './http/app.ts';
 import { arrayParts, coalesced } from './http/pieces.ts';
 import { json, textError, unavailable } from './http/reply.ts';
 import { quoted } from './http/url.ts';
 import { noVerdictsReason, type Served } from './served.ts';
-import { CACHE_FILTERS, cacheFilter, type TableState, tableState } from './web-ui/cache-filter.ts';
 
 const PARAMETERS = [...CACHE_FILTERS, 'port'];
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { decodeCrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { decodeCrConfigServices } from '../../common/snapshot/cr-config-services.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { DeliveryServiceLookup, deliveryServiceHosts } from './delivery-service-lookup.ts';
 import { ids, serviceWith } from './testing/samples.ts';
 

@@ -1,8 +1,8 @@
 import { RE2JS } from 're2js';
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
-import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { detached } from './history/entries.ts';
 
 /** The counters that caches report per delivery service, in storage order. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CacheName, cacheName, deliveryServiceId, monitorName } from '../../common/ids.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { finish } from '../../common/work.ts';
 import { Statistics } from './statistics.ts';
 import { measuring } from './testing/measured.ts';

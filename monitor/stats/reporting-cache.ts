@@ -1,5 +1,5 @@
 import type { CachegroupName, DeliveryServiceId } from '../../common/ids.ts';
-import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
+import type { CacheType } from '../../common/snapshot/monitoring.ts';
 import { FASTEST_LINK_BYTES_PER_SECOND } from '../health/impossible-steps.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { TrafficWindow } from '../health/traffic-window.ts';

@@ -1,5 +1,5 @@
 import type { CachegroupName, DeliveryServiceId } from '../../common/ids.ts';
-import type { CacheType, MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { CacheType, MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { twoDecimals } from '../health/go-numbers.ts';
 import type { DeliveryServiceHosts, DeliveryServiceType } from './delivery-service-lookup.ts';
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
-import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import type { Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
@@ -9,13 +9,13 @@ import { countersReadMs, resultTimeMs } from '../health/sample-values.ts';
 import { monitoredCapacityKbps, type Vitals } from '../health/vitals.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { CacheTraffic, NO_TRAFFIC } from './cache-traffic.ts';
-import { buildStatInfo } from './computed-stats.ts';
 import {
   type DeliveryServiceHosts,
   DeliveryServiceLookup,
   deliveryServiceHosts,
 } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
+import { buildStatInfo } from './history/computed-stats.ts';
 import { historyLimits, StatHistory } from './history/stat-history.ts';
 import { type CacheReport, ReceivedReports } from './received-reports.ts';
 import { hasValues, ReceivedSums, type SummedReports } from './received-sums.ts';

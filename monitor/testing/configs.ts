@@ -7,15 +7,15 @@ import {
   groupName,
   profileName,
 } from '../../common/ids.ts';
-import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type {
   CacheServer,
   MonitoringConfig,
   NetworkInterface,
   Profile,
   Snapshot,
-} from '../../common/traffic-ops/monitoring.ts';
-import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
+} from '../../common/snapshot/monitoring.ts';
+import type { PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
+import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import { parseMonitorSettings } from '../config/monitor-settings.ts';
 import { parseOpsSettings } from '../config/ops-settings.ts';
 import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.ts';

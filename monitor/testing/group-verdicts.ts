@@ -1,9 +1,9 @@
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cacheName, groupName, monitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
-import type { SecondOpinions } from '../compat/older-monitors.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import { CdnVerdicts } from '../distributed/verdicts/cdn-verdicts.ts';
+import type { SecondOpinions } from '../fleet/compat/older-monitors.ts';
+import { CdnVerdicts } from '../fleet/verdicts/cdn-verdicts.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { planMonitoring } from '../plan.ts';
 import { cacheServer, StatesWithoutPeers, sample, settings, snapshotOf } from './configs.ts';

@@ -1,7 +1,7 @@
 import type { TestContext } from 'node:test';
 import type { AssignedGroup } from '../../common/assignment/document.ts';
 import { groupName, monitorName } from '../../common/ids.ts';
-import { Links } from '../links/links.ts';
+import { Links } from '../fleet/links/links.ts';
 
 /** Returns the links of monitor `tm-0` in group `own`. They close when the test ends. */
 export function linksOf(t: TestContext, groups: readonly AssignedGroup[] = []): Links {

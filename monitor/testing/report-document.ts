@@ -1,5 +1,5 @@
 import { cdnName } from '../../common/ids.ts';
-import { ReportReader } from '../group-statistics/statistics-format.ts';
+import { ReportReader } from '../fleet/statistics/statistics-format.ts';
 import type { CacheReport } from '../stats/received-reports.ts';
 import type { SummedReports } from '../stats/received-sums.ts';
 

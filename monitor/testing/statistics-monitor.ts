@@ -7,12 +7,12 @@ import {
   type MonitorName,
   monitorName,
 } from '../../common/ids.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { finish } from '../../common/work.ts';
-import { reportDocument } from '../group-statistics/statistics-format.ts';
+import { reportDocument } from '../fleet/statistics/statistics-format.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import { groupStatistics } from '../serve/distributed/group-statistics.ts';
 import { parseQuery } from '../serve/http/url.ts';
+import { groupStatistics } from '../serve/statistics/group-statistics.ts';
 import { counters } from '../stats/delivery-service-lookup.ts';
 import { Statistics } from '../stats/statistics.ts';
 import { measuring } from '../stats/testing/measured.ts';

@@ -2,7 +2,7 @@
 
 import type { Outages } from '../history/outages.ts';
 import type { Routers } from '../history/router-activity.ts';
-import type { Usage } from '../serve/web-ui/usage.ts';
+import type { Usage } from '../serve/usage.ts';
 import type { Pickable, Since, SortKey } from './cache-types.ts';
 
 export type { Protection } from '../health/protection.ts';

@@ -3,7 +3,7 @@ import type { AssignmentDocument, GroupMember, Redundancy } from '../../common/a
 import type { FailoverTimes } from '../../common/assignment/group-activity.ts';
 import type { Strategy } from '../../common/assignment/plan.ts';
 import type { CachegroupName, CdnName, GroupName } from '../../common/ids.ts';
-import type { Coordinates } from '../../common/traffic-ops/monitoring.ts';
+import type { Coordinates } from '../../common/snapshot/monitoring.ts';
 
 /** The input about one group for the plan of its CDN. */
 export interface GroupFacts {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { namedCachegroupPlaces } from '../../common/assignment/cachegroup-places.ts';
 import { decodeAssignment } from '../../common/assignment/decode-document.ts';
 import { encodeAssignment, succession } from '../../common/assignment/document.ts';
-import { namedCachegroupPlaces } from '../../common/traffic-ops/cachegroup-places.ts';
-import { decodeMonitoring } from '../../common/traffic-ops/decode-monitoring.ts';
+import { decodeMonitoring } from '../../common/snapshot/decode-monitoring.ts';
 import { monitoringDocument, monitoringWithCaches } from '../../common/traffic-ops/testing/fixtures.ts';
 import { planCdn } from './cdn-plan.ts';
 import type { PlanMemory } from './plan-memory.ts';

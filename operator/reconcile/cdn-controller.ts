@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
+import { namedCachegroupPlaces } from '../../common/assignment/cachegroup-places.ts';
 import { type CachegroupPlace, isUnplaced, unplacedWarning } from '../../common/assignment/closest.ts';
 import type { AssignmentDocument, GroupMember } from '../../common/assignment/document.ts';
-import { FileInConfigMap } from '../../common/cdn-file/file-in-config-map.ts';
 import { type CdnName, cdnName, type GroupName } from '../../common/ids.ts';
 import { CONFIG_MAPS } from '../../common/kube/objects.ts';
 import type { Log } from '../../common/log.ts';
 import { type Split, splitAmongSites } from '../../common/sites/split.ts';
-import { namedCachegroupPlaces } from '../../common/traffic-ops/cachegroup-places.ts';
-import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { FileInConfigMap } from '../../common/snapshot/cdn-file/file-in-config-map.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { type Connection, connectionRisk } from '../../common/traffic-ops/session.ts';
 import { type CdnPlan, planCdn, selectProblems } from '../planning/cdn-plan.ts';
 import type { GroupFacts, PlanFacts } from '../planning/group-facts.ts';

@@ -7,8 +7,8 @@ import { until } from '../../common/testing/waiting.ts';
 import { systemClock } from '../../common/time.ts';
 import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
 import { buildWorld } from '../../sim/world.ts';
+import { readSettings } from '../config/settings.ts';
 import type { TrafficOpsAccess } from '../resources/group-plan.ts';
-import { readSettings } from '../settings.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
 import { trafficOpsConnection } from './traffic-ops-access.ts';
 

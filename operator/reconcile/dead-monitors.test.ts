@@ -10,10 +10,10 @@ import { Store } from '../../common/kube/store.ts';
 import type { Fault } from '../../common/kube/testing/fake-api-server.ts';
 import { fakeApi, recordingLog } from '../../common/kube/testing/harness.ts';
 import { beforeConnected } from '../../common/testing/slow-server.ts';
+import type { OperatorLog } from '../config/log.ts';
 import { PODS, type PodObject } from '../kube/kinds.ts';
-import type { OperatorLog } from '../log.ts';
+import { Liveness } from '../leases/liveness.ts';
 import { DeadMonitors } from './dead-monitors.ts';
-import { Liveness } from './liveness.ts';
 
 const PATH = collectionPath(PODS, 'cdn');
 /** Nothing listens on this address. */

@@ -3,12 +3,12 @@ import type { KubeApi } from '../../common/kube/api.ts';
 import { isConflict, isNotFound } from '../../common/kube/api-error.ts';
 import type { Stored } from '../../common/kube/objects.ts';
 import { LogThrottle, messageOf } from '../../common/log.ts';
+import type { OperatorLog } from '../config/log.ts';
 import { isReady, PODS, type PodObject } from '../kube/kinds.ts';
-import type { OperatorLog } from '../log.ts';
+import type { Liveness } from '../leases/liveness.ts';
 import { HTTP_PORT } from '../resources/monitor-files.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
 import { statusTime } from './conditions.ts';
-import type { Liveness } from './liveness.ts';
 
 const PROBE_TIMEOUT_MS = 1500;
 const RECHECK_MS = 2000;

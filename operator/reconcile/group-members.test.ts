@@ -4,9 +4,9 @@ import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, monitorName } from '../../common/ids.ts';
 import { Store } from '../../common/kube/store.ts';
 import type { PodObject } from '../kube/kinds.ts';
+import { Liveness } from '../leases/liveness.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
 import { buildMembers, groupLife, unreachableCachegroups, type Watching } from './group-members.ts';
-import { Liveness } from './liveness.ts';
 
 test('a paused group keeps its members, whatever its replicas say: peers must not ask monitors that do not exist', () => {
   const plan = { ...groupPlan(), replicas: 3 };

@@ -2,9 +2,9 @@ import type { AssignmentDocument, GroupMember } from '../../common/assignment/do
 import { type CachegroupName, monitorName } from '../../common/ids.ts';
 import type { Store } from '../../common/kube/store.ts';
 import type { PodObject } from '../kube/kinds.ts';
+import type { Liveness } from '../leases/liveness.ts';
 import { HTTP_PORT } from '../resources/monitor-files.ts';
 import { memberDnsName, memberName } from '../resources/names.ts';
-import type { Liveness } from './liveness.ts';
 import { podProblem } from './pod-trouble.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
 

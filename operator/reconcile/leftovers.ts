@@ -1,8 +1,8 @@
 /** A new group may have the name of a deleted one, whose objects Kubernetes is still removing. */
 import { type KubeObject, keyOf, LEASES, type Stored } from '../../common/kube/objects.ts';
-import type { ClusterCache } from '../cluster-cache.ts';
 import { controllerOf, SERVICES } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
+import type { ClusterCache } from './cluster-cache.ts';
 import { WaitError } from './controller.ts';
 import { runningPods } from './running-pods.ts';
 

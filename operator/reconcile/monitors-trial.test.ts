@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { decodeMonitoring } from '../../common/traffic-ops/decode-monitoring.ts';
-import { type Documents, pollSettingsHash } from '../../common/traffic-ops/poll-changes.ts';
-import type { TrialResult } from '../../common/traffic-ops/poll-trials.ts';
+import { decodeMonitoring } from '../../common/snapshot/decode-monitoring.ts';
+import { type Documents, pollSettingsHash } from '../../common/snapshot/guards/poll-changes.ts';
+import type { TrialResult } from '../../common/snapshot/guards/poll-trials.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
 import { monitorsTrial, type Tester } from './monitors-trial.ts';
 import { OLDER_REPORT, reportWith } from './testing/lease-reports.ts';

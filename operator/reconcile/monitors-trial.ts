@@ -1,6 +1,6 @@
-import { pollSettingsHash } from '../../common/traffic-ops/poll-changes.ts';
-import type { Trial } from '../../common/traffic-ops/poll-trials.ts';
-import type { LeaseReport } from './lease-report.ts';
+import { pollSettingsHash } from '../../common/snapshot/guards/poll-changes.ts';
+import type { Trial } from '../../common/snapshot/guards/poll-trials.ts';
+import type { LeaseReport } from '../leases/lease-report.ts';
 
 /** A monitor that follows the same Traffic Ops as the operator, with its last report. */
 export interface Tester {

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import type { Stored } from '../../common/kube/objects.ts';
 import { plainSpec } from '../api/v1alpha1/testing/plain-spec.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
+import { type OperatorSettings, readSettings } from '../config/settings.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { networkPolicy } from '../resources/manifests.ts';
 import { monitorCfg } from '../resources/monitor-files.ts';
-import { type OperatorSettings, readSettings } from '../settings.ts';
 import { chooseTrafficOps, type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 
 const settings = readSettings({

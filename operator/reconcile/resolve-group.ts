@@ -5,11 +5,11 @@ import type {
   TrafficMonitorGroup,
   TrafficMonitorGroupSpec,
 } from '../api/v1alpha1/trafficmonitorgroup.ts';
+import type { OperatorSettings } from '../config/settings.ts';
 import type { GroupFacts } from '../planning/group-facts.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { MONITOR_LEASE_MS } from '../resources/manifests.ts';
 import { isRetired } from '../resources/names.ts';
-import type { OperatorSettings } from '../settings.ts';
 
 /** A group's resource with the operator's defaults filled in. */
 export interface ResolvedGroup {

@@ -3,7 +3,7 @@ import type { V1ConfigMap, V1StatefulSetSpec } from '@kubernetes/client-node';
 import Type from 'typebox';
 import { Check } from 'typebox/value';
 import type { ConfigMap } from '../../common/kube/objects.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { ownedMetadata, rolloutRecordName } from '../resources/names.ts';
 

@@ -1,5 +1,4 @@
 import type { KubeObject, Stored } from '../../common/kube/objects.ts';
-import type { ClusterCache } from '../cluster-cache.ts';
 import { isReady, type PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import {
@@ -10,6 +9,7 @@ import {
   rolloutRecordName,
   templateHashOf,
 } from '../resources/names.ts';
+import type { ClusterCache } from './cluster-cache.ts';
 import { type RolloutRecord, readRolloutRecord } from './rollout-record.ts';
 
 /** The StatefulSet of a group, and its pods. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import type { LeaseReport } from '../leases/lease-report.ts';
 import { RETIRED_ANNOTATION } from '../resources/names.ts';
-import type { LeaseReport } from './lease-report.ts';
-import { LASTING_MS } from './reach-gaps.ts';
+import { LASTING_MS } from './rollout/reach-gaps.ts';
 import { groupsOnFake } from './testing/groups-on-fake.ts';
 import { refusedReport, reportWith } from './testing/lease-reports.ts';
 import type { PodState } from './testing/pods-of-group.ts';

@@ -3,13 +3,13 @@ import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { cacheName, cdnName } from '../../common/ids.ts';
 import type { ConfigMap } from '../../common/kube/objects.ts';
-import type { TrafficOpsStatus } from '../../common/traffic-ops/feed.ts';
+import type { TrafficOpsStatus } from '../../common/snapshot/feed/feed.ts';
+import { until } from '../../common/snapshot/testing/feed-harness.ts';
 import { FakeTrafficOps } from '../../common/traffic-ops/testing/fake-traffic-ops.ts';
-import { until } from '../../common/traffic-ops/testing/feed-harness.ts';
 import { CDN, crConfigText } from '../../common/traffic-ops/testing/fixtures.ts';
 import { snapshotConfigMaps } from '../resources/snapshot-config-maps.ts';
-import type { TrafficOpsFacts } from './group-conditions.ts';
 import { type KeeperOptions, SnapshotKeeper } from './snapshot-keeper.ts';
+import type { TrafficOpsFacts } from './status/group-conditions.ts';
 
 const quiet = { error() {}, warning() {}, info() {}, debug() {} };
 

@@ -3,21 +3,21 @@ import { gunzipSync, gzip } from 'node:zlib';
 import type { CdnName } from '../../common/ids.ts';
 import type { ConfigMap } from '../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
-import { type Clock, monotonicClock } from '../../common/time.ts';
-import { type BackupDocuments, decodeBackup } from '../../common/traffic-ops/backup-files.ts';
-import { certificateSummary, checkReplacement } from '../../common/traffic-ops/client-certificate.ts';
+import { type BackupDocuments, decodeBackup } from '../../common/snapshot/feed/backup-files.ts';
 import {
   TrafficOpsFeed,
   type TrafficOpsFeedOptions,
   type TrafficOpsStatus,
-} from '../../common/traffic-ops/feed.ts';
-import { LastingProblem } from '../../common/traffic-ops/feed-state.ts';
+} from '../../common/snapshot/feed/feed.ts';
+import { LastingProblem } from '../../common/snapshot/feed/feed-state.ts';
+import { pieceNames, SEED_FILES } from '../../common/snapshot/feed/snapshot-seed.ts';
+import type { Snapshot } from '../../common/snapshot/monitoring.ts';
+import { type Clock, monotonicClock } from '../../common/time.ts';
+import { certificateSummary, checkReplacement } from '../../common/traffic-ops/client-certificate.ts';
 import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
-import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
-import { pieceNames, SEED_FILES } from '../../common/traffic-ops/snapshot-seed.ts';
 import { withoutCredentials } from '../../common/url-credentials.ts';
-import type { TrafficOpsFacts } from './group-conditions.ts';
+import type { TrafficOpsFacts } from './status/group-conditions.ts';
 
 const gzipAsync = promisify(gzip);
 

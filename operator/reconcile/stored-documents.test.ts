@@ -4,7 +4,7 @@ import { type AssignmentDocument, encodeAssignment } from '../../common/assignme
 import { cachegroupName, cdnName, groupName } from '../../common/ids.ts';
 import type { KubeObject } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
-import { jsonLog } from '../log.ts';
+import { jsonLog } from '../config/log.ts';
 import { StoredDocuments } from './stored-documents.ts';
 
 const [a, b] = [groupName('a'), groupName('b')];

@@ -4,7 +4,7 @@ import type { GroupName } from '../../common/ids.ts';
 import type { ConfigMap, KubeObject } from '../../common/kube/objects.ts';
 import type { Store } from '../../common/kube/store.ts';
 import { messageOf } from '../../common/log.ts';
-import type { OperatorLog } from '../log.ts';
+import type { OperatorLog } from '../config/log.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { ASSIGNMENT_FILE } from '../resources/monitor-files.ts';
 import { groupObjectName } from '../resources/names.ts';

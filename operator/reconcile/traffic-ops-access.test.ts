@@ -3,12 +3,12 @@ import { type TestContext, test } from 'node:test';
 import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import { fakeApi, NAMESPACE } from '../../common/kube/testing/harness.ts';
-import type { ClusterCache } from '../cluster-cache.ts';
+import { readSettings } from '../config/settings.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { groupConfigMap, role, statefulSet } from '../resources/manifests.ts';
 import { monitorCfg, opsCfg } from '../resources/monitor-files.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
-import { readSettings } from '../settings.ts';
+import type { ClusterCache } from './cluster-cache.ts';
 import { allowedAccess, checkSecretAllows, filesInUse } from './traffic-ops-access.ts';
 
 const settings = readSettings({

@@ -13,13 +13,13 @@ import {
 } from '../../common/traffic-ops/client-certificate.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import { withoutCredentials } from '../../common/url-credentials.ts';
-import type { ClusterCache } from '../cluster-cache.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { ACCESS_ANNOTATION, type InUse } from '../resources/manifests.ts';
 import { OPS_CFG, TLS_FILES } from '../resources/monitor-files.ts';
 import { groupObjectName, type PodLike } from '../resources/names.ts';
 import { CFG_ANNOTATIONS, CREDENTIALS_VOLUME } from '../resources/pod-template.ts';
+import type { ClusterCache } from './cluster-cache.ts';
 import { TerminalError } from './controller.ts';
 import type { OperatorContext } from './operator-context.ts';
 import { runningPods } from './running-pods.ts';

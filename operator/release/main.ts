@@ -4,14 +4,14 @@
  * Exit status 1: it failed. 2: it failed, and a retry would fail too.
  */
 import { readFileSync } from 'node:fs';
-import { translateCdnFile } from '../../common/cdn-file/translate.ts';
 import { KubeApi } from '../../common/kube/api.ts';
 import { KubeTransport } from '../../common/kube/transport.ts';
 import { messageOf } from '../../common/log.ts';
 import { handleHelpAndVersion, type Program, startedAs } from '../../common/program-info.ts';
+import { translateCdnFile } from '../../common/snapshot/cdn-file/translate.ts';
 import { monotonicClock } from '../../common/time.ts';
+import { readVariable } from '../config/settings.ts';
 import { findCluster } from '../kube/kube-config.ts';
-import { readVariable } from '../settings.ts';
 import { decodeGroups } from './desired-groups.ts';
 import { RefusedError, ReleaseGroups, type ReleaseGroupsOptions } from './release-groups.ts';
 import { checkRollout, waitForGroups } from './rollout.ts';

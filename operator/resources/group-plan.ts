@@ -1,7 +1,7 @@
 import type { V1NetworkPolicyPeer } from '@kubernetes/client-node';
 import type { CdnName, GroupName } from '../../common/ids.ts';
 import type { TrafficMonitorGroupSpec } from '../api/v1alpha1/trafficmonitorgroup.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 
 /** The desired state of one group: its resource, completed with defaults of the operator. */
 export interface GroupPlan {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { V1ConfigMap, V1NetworkPolicy, V1PodSpec, V1Role, V1StatefulSet } from '@kubernetes/client-node';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cdnName, groupName, monitorName } from '../../common/ids.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
 import { groupManifests, networkPolicy } from './manifests.ts';
 import { monitorCfg } from './monitor-files.ts';

@@ -11,7 +11,7 @@ import type {
 } from '@kubernetes/client-node';
 import { type AssignmentDocument, encodeAssignment } from '../../common/assignment/document.ts';
 import type { KubeObject } from '../../common/kube/objects.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import type { GroupPlan, VolumeParameters } from './group-plan.ts';
 import {
   ASSIGNMENT_FILE,

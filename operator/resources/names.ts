@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { V1ObjectMeta, V1OwnerReference } from '@kubernetes/client-node';
 import { type CdnName, type GroupName, groupName } from '../../common/ids.ts';
 import { type KubeObject, labelValue, type ObjectMeta } from '../../common/kube/objects.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
 
 /** Field manager of everything that the operator applies. */

@@ -1,5 +1,5 @@
 import type { V1PolicyRule } from '@kubernetes/client-node';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 
 const read = ['get', 'list', 'watch'];
 const own = [...read, 'create', 'update', 'patch', 'delete'];

@@ -6,7 +6,7 @@ import type {
 } from '@kubernetes/client-node';
 import type { CdnName, GroupName } from '../../common/ids.ts';
 import { labelValue } from '../../common/kube/objects.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
 import {
   cdnLabels,

@@ -6,7 +6,7 @@ import type {
   V1VolumeProjection,
 } from '@kubernetes/client-node';
 import type { GroupName } from '../../common/ids.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import type { GroupPlan, TrafficOpsAccess } from './group-plan.ts';
 import { type Json, mergeByName } from './merge-by-name.ts';
 import {

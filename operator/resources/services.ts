@@ -1,6 +1,6 @@
 import type { V1OwnerReference, V1Service, V1ServiceSpec } from '@kubernetes/client-node';
 import type { CdnName } from '../../common/ids.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import type { GroupPlan, HttpsParameters, ServiceParameters } from './group-plan.ts';
 import { HTTP_PORT } from './monitor-files.ts';
 import {

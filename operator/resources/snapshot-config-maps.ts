@@ -1,6 +1,6 @@
 import type { V1ConfigMap, V1OwnerReference } from '@kubernetes/client-node';
 import type { CdnName } from '../../common/ids.ts';
-import type { Wire } from '../kube/wire.ts';
+import type { Wire } from '../api/wire.ts';
 import { cdnLabels, snapshotConfigMapName } from './names.ts';
 
 /** Maximum number of pieces of a compressed snapshot: 5.8 MB together, some 100 MB of JSON. */

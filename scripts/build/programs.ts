@@ -9,7 +9,7 @@ export const programs = [
 ] as const;
 
 /** The entry points of worker threads. Every build has them. */
-export const workers = ['common/traffic-ops/document-worker'] as const;
+export const workers = ['common/snapshot/feed/document-worker'] as const;
 
 export type ProgramName = (typeof programs)[number];
 

@@ -8,8 +8,8 @@ import {
   PARAMETER_KEYS,
   PROFILE_KEYS,
   TOP_KEYS,
-} from '../../common/cdn-file/keys.ts';
-import type { Fields, Schema } from './openapi/shapes.ts';
+} from '../../common/snapshot/cdn-file/keys.ts';
+import type { Fields, Schema } from '../../monitor/api/shapes.ts';
 import { inAnyCase } from './settings-schema.ts';
 
 export function cdnFileSchema(): Schema {
@@ -23,7 +23,7 @@ export function cdnFileSchema(): Schema {
   const profile = { ...mapping(PROFILE_KEYS), anyOf: requiredOf('health.polling.url', 'health.service.url') };
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',
-    $comment: 'Made from common/cdn-file by "npm run generate": change it there.',
+    $comment: 'Made from common/snapshot/cdn-file by "npm run generate": change it there.',
     title: 'cdn.yaml',
     description:
       'The caches that Traffic Monitor watches. "traffic-monitor --cdn FILE --check" also checks how the keys fit together.',

@@ -1,9 +1,9 @@
+import { openApiDocument } from '../../monitor/api/document.ts';
 import { MONITOR_KEYS } from '../../monitor/config/monitor-keys.ts';
 import { OPS_KEYS } from '../../monitor/config/ops-settings.ts';
 import { API_DESCRIPTION_FILE, SCHEMAS_FOLDER } from '../../monitor/serve/api-description.ts';
 import { projectVersion } from '../release/version.ts';
 import { cdnFileSchema } from './cdn-file-schema.ts';
-import { openApiDocument } from './openapi/document.ts';
 import { settingsSchema } from './settings-schema.ts';
 
 /** The OpenAPI description and the schemas of the cfg files and the CDN file, by their path in the project. */

@@ -1,9 +1,10 @@
 /** The JSON schemas of the two cfg files, for editors. Rules that involve several keys are left to `--check`. */
+
+import type { Fields, Schema } from '../../monitor/api/shapes.ts';
 import type { Key } from '../../monitor/config/key-kinds.ts';
 import type { MONITOR_KEYS } from '../../monitor/config/monitor-keys.ts';
 import type { OPS_KEYS } from '../../monitor/config/ops-settings.ts';
 import type { KeyTable } from '../../monitor/config/read-keys.ts';
-import type { Fields, Schema } from './openapi/shapes.ts';
 
 /** Patterns in a schema have no flags. */
 export const inAnyCase = (word: string): string =>

@@ -1,5 +1,5 @@
 import type { GroupName } from '../../common/ids.ts';
-import { SITE_PREFIX } from '../../common/traffic-ops/parameters.ts';
+import { SITE_PREFIX } from '../../common/snapshot/parameters.ts';
 import { SiteBalancer } from '../sites/balancer.ts';
 import { SimulatedTrafficOps, type TrafficOpsContent } from '../traffic-ops.ts';
 

@@ -1,6 +1,6 @@
 /** Builders of caches, samples and polls for tests. */
 import { cachegroupName, cacheName, deliveryServiceId, profileName } from '../../../common/ids.ts';
-import type { CacheServer, NetworkInterface, Profile } from '../../../common/traffic-ops/monitoring.ts';
+import type { CacheServer, NetworkInterface, Profile } from '../../../common/snapshot/monitoring.ts';
 import type { Sample } from '../../parse/sample.ts';
 import type { HealthConfig } from '../cache-states.ts';
 import type { MonitoredCache } from '../monitored-cache.ts';

@@ -1,12 +1,12 @@
 import { cachegroupName, cdnName, deliveryServiceId } from '../../../common/ids.ts';
-import { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
 import type {
   CacheServer,
   DeliveryService,
   MonitoringConfig,
   Profile,
   Snapshot,
-} from '../../../common/traffic-ops/monitoring.ts';
+} from '../../../common/snapshot/monitoring.ts';
+import { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
 import { profileOf } from './builders.ts';
 
 interface Parts {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { RejectedSnapshot } from '../../../common/traffic-ops/feed.ts';
-import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import type { RejectedSnapshot } from '../../../common/snapshot/feed/feed.ts';
+import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { cacheServer, snapshotOf } from '../../testing/configs.ts';
 import type { NewChange } from '../change-log.ts';
 import { type Application, SnapshotCauses } from './snapshot-causes.ts';

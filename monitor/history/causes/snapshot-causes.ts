@@ -1,7 +1,7 @@
 import { isJsonObject } from '../../../common/json/fields.ts';
-import { dateMsOf, withHttpsPorts } from '../../../common/traffic-ops/cr-config.ts';
-import type { FeedEvent, RejectedSnapshot } from '../../../common/traffic-ops/feed-setbacks.ts';
-import type { MonitoringConfig, Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import { dateMsOf, withHttpsPorts } from '../../../common/snapshot/cr-config.ts';
+import type { FeedEvent, RejectedSnapshot } from '../../../common/snapshot/feed/feed-setbacks.ts';
+import type { MonitoringConfig, Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { ChangeKind, NewChange } from '../change-log.ts';
 import { describeChanges } from './snapshot-diff.ts';
 import { dateText, durationText, MAX_LINE_LENGTH, MAX_LINES, oneLine, plural, summaryOf } from './texts.ts';

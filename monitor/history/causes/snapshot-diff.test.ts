@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cachegroupName, deliveryServiceId, monitorName, profileName } from '../../../common/ids.ts';
-import type { Threshold } from '../../../common/traffic-ops/monitoring.ts';
+import type { Threshold } from '../../../common/snapshot/monitoring.ts';
 import {
   type ConfigParts,
   cacheServer,

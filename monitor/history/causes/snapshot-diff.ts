@@ -7,12 +7,8 @@ import type {
   MonitorServer,
   NetworkInterface,
   Profile,
-} from '../../../common/traffic-ops/monitoring.ts';
-import {
-  CACHEGROUPS_PREFIX,
-  MONITOR_PARAMETERS,
-  SITE_PREFIX,
-} from '../../../common/traffic-ops/parameters.ts';
+} from '../../../common/snapshot/monitoring.ts';
+import { CACHEGROUPS_PREFIX, MONITOR_PARAMETERS, SITE_PREFIX } from '../../../common/snapshot/parameters.ts';
 import { MAX_LINES, oneLine, otherNames, plural, someNames } from './texts.ts';
 
 /** The settings of one thing, keyed by their names for people. Undefined means that it is not set. */

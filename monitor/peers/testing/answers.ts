@@ -1,5 +1,5 @@
 import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
-import { parseStatusText } from '../../compat/status-texts.ts';
+import { parseStatusText } from '../../health/parse-status-text.ts';
 import type { PeerAnswer, PeerOpinion } from '../peer-answer.ts';
 import type { PolledPeer } from '../peer-states.ts';
 

@@ -1,12 +1,12 @@
 /** Monitors in legacy mode and their caches, on an injected clock, for the tests of docs/protection.md. */
 
 import { cachegroupName, cacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import { parseStatusText } from '../../compat/status-texts.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import { parseStatusText } from '../../health/parse-status-text.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { NO_PROTECTION, type Protection } from '../../health/protection.ts';
 import { statusText, UNMEASURED } from '../../health/status-text.ts';

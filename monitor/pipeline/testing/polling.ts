@@ -1,7 +1,7 @@
 import net from 'node:net';
 import type { TestContext } from 'node:test';
 import { cacheName, deliveryServiceId, monitorName } from '../../../common/ids.ts';
-import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
+import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';

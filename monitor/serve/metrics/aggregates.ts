@@ -1,11 +1,11 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
-import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { ownValues } from '../../fleet/values/cache-values.ts';
+import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { hasOwnVerdict, isKnown, isPolledLocally } from '../../health/cache-state.ts';
 import type { Vitals } from '../../health/vitals.ts';
 import { fullKbpsOf } from '../../ui/page/capacity.ts';
-import { ownValues } from '../../values/cache-values.ts';
-import { limitKbpsOf } from '../../values/traffic-limit.ts';
 import { currentVitals } from '../cache-statuses.ts';
 import { ownCapacityKbps } from '../totals.ts';
 

@@ -1,9 +1,9 @@
 import { cachegroupsWithoutBackup } from '../../../common/assignment/without-backup.ts';
 import type { GroupName } from '../../../common/ids.ts';
 import type { SiteStatus } from '../../../common/sites/site-status.ts';
-import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
-import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { TrafficOpsStatus } from '../../../common/snapshot/feed/feed.ts';
+import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
 import type { PollerName } from '../../health/parsed-poll.ts';
@@ -12,10 +12,10 @@ import type { PeerState } from '../../peers/peer-states.ts';
 import type { Histogram } from '../../poll/histogram.ts';
 import { type CachegroupCounters, POLL_FAILURES, type PollCounters } from '../../poll/poll-counters.ts';
 import { currentVitals } from '../cache-statuses.ts';
-import { findLostPaths } from '../distributed/lost-paths.ts';
 import type { Traffic } from '../http/peer-traffic.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
+import { findLostPaths } from '../lost-paths.ts';
 import { type MarksOf, roundedShare } from '../protection-marks.ts';
 import {
   assignedServices,

@@ -1,17 +1,17 @@
 import type { CacheName } from '../../../common/ids.ts';
-import { type CacheType, parseServerStatus } from '../../../common/traffic-ops/monitoring.ts';
-import { findServiceAddresses } from '../../../common/traffic-ops/service-addresses.ts';
+import { type CacheType, parseServerStatus } from '../../../common/snapshot/monitoring.ts';
+import { findServiceAddresses } from '../../../common/snapshot/service-addresses.ts';
 import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
-import type { ComputedContext } from '../../stats/computed-stats.ts';
 import type { CacheHistory } from '../../stats/history/cache-history.ts';
+import type { ComputedContext } from '../../stats/history/computed-stats.ts';
 import type { StatHistory } from '../../stats/history/stat-history.ts';
-import { type Frame, mergedLines, mergedPieces, type RemoteMonitor } from '../distributed/merged-pieces.ts';
 import { commonDate } from '../http/json-text.ts';
 import { TextPieces } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';
 import { type Query, queryText } from '../http/url.ts';
+import { type Frame, mergedLines, mergedPieces, type RemoteMonitor } from './merged-pieces.ts';
 import { type CacheFilter, cacheFilter, type NameFilter, passes } from './stat-filters.ts';
 
 /** A cache of the combined states, as the statistics routes show it. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, monitorName } from '../../../common/ids.ts';
-import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
+import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
 import { finish } from '../../../common/work.ts';
-import { buildStatInfo } from '../../stats/computed-stats.ts';
+import { buildStatInfo } from '../../stats/history/computed-stats.ts';
 import { StatHistory } from '../../stats/history/stat-history.ts';
 import { monitoredWith, sampleOf, stateWith } from '../../stats/testing/samples.ts';
 import type { Reply } from '../http/reply.ts';

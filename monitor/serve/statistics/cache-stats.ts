@@ -1,11 +1,11 @@
 import { int64, lossyNumber, valueText } from '../../health/go-numbers.ts';
+import type { CacheHistory } from '../../stats/history/cache-history.ts';
 import {
   type ComputedContext,
   computedNames,
   computedText,
   type StatInfo,
-} from '../../stats/computed-stats.ts';
-import type { CacheHistory } from '../../stats/history/cache-history.ts';
+} from '../../stats/history/computed-stats.ts';
 import { type HistoryEntry, interfaceStats, numericValue } from '../../stats/history/entries.ts';
 import { Members, type TextPieces } from '../http/pieces.ts';
 import { type CacheDocument, PAUSE, requestedSlots } from './cache-document.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, cdnName, groupName, monitorName } from '../../../common/ids.ts';
-import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig } from '../../../common/snapshot/monitoring.ts';
 import { finish } from '../../../common/work.ts';
 import { readReportLine } from '../../stats/report-lines.ts';
 import { Statistics, type StatPoll } from '../../stats/statistics.ts';

@@ -1,13 +1,6 @@
 import type { CdnName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { GROUP_STATISTICS } from '../../group-statistics/statistics-format.ts';
-import {
-  type GroupStatisticsSource,
-  groupStatistics,
-  isOfThisSite,
-  remoteMonitors,
-  siteStatistics,
-} from '../distributed/group-statistics.ts';
+import { GROUP_STATISTICS } from '../../fleet/statistics/statistics-format.ts';
 import type { Route, RouteRequest } from '../http/app.ts';
 import { badRequest, isStreamed, json, type Reply } from '../http/reply.ts';
 import {
@@ -19,6 +12,13 @@ import {
 } from './cache-document.ts';
 import { cacheStats, cacheStatsNew, statSummary } from './cache-stats.ts';
 import { dsStats } from './ds-stats.ts';
+import {
+  type GroupStatisticsSource,
+  groupStatistics,
+  isOfThisSite,
+  remoteMonitors,
+  siteStatistics,
+} from './group-statistics.ts';
 import { StatisticsCache } from './response-cache.ts';
 
 export interface StatisticsServed extends GroupStatisticsSource {

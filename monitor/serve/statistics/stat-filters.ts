@@ -1,4 +1,4 @@
-import { type CacheType, parseCacheType } from '../../../common/traffic-ops/monitoring.ts';
+import { type CacheType, parseCacheType } from '../../../common/snapshot/monitoring.ts';
 import { type DeliveryServiceType, parseServiceType } from '../../stats/delivery-service-lookup.ts';
 import { type Query, queryProblem } from '../http/url.ts';
 

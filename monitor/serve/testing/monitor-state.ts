@@ -1,4 +1,4 @@
-import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
+import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
 import { isFamilyDown } from '../../peers/lost-family.ts';
 import { PollCounters } from '../../poll/poll-counters.ts';
 import { cacheServer, snapshotOf, statesOf } from '../../testing/configs.ts';

@@ -1,19 +1,20 @@
 import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
-import type { NetworkInterface } from '../../../common/traffic-ops/monitoring.ts';
-import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { NetworkInterface } from '../../../common/snapshot/monitoring.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import type { CacheValues } from '../../fleet/values/cache-values.ts';
+import type { PollerDetails } from '../../fleet/values/details-format.ts';
+import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
 import type { PollerState } from '../../health/local-polls.ts';
 import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { CdnHistory } from '../../history/cdn-history.ts';
-import type { RecentPolls } from '../../history/recent-polls.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
-import type { CacheValues } from '../../values/cache-values.ts';
-import type { PollerDetails } from '../../values/details-format.ts';
-import { limitKbpsOf } from '../../values/traffic-limit.ts';
+import type { RecentPolls } from '../../stats/recent-polls.ts';
+import { cacheFilter, tableState } from '../cache-filter.ts';
 import {
   currentVitals,
   interfaceStatus,
@@ -21,13 +22,12 @@ import {
   shownStatusText,
   soleInterfaceKbps,
 } from '../cache-statuses.ts';
-import { upFromOf } from '../distributed/lost-paths.ts';
 import { type ResponseBody, responseBody } from '../http/cached-response.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
+import { upFromOf } from '../lost-paths.ts';
 import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
-import { cacheFilter, tableState } from './cache-filter.ts';
 import type { Limit } from './limits.ts';
 
 /** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */

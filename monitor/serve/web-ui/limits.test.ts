@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
-import type { CacheServer, Comparator, Profile } from '../../../common/traffic-ops/monitoring.ts';
+import type { CacheServer, Comparator, Profile } from '../../../common/snapshot/monitoring.ts';
+import { NO_VALUES } from '../../fleet/values/cache-values.ts';
+import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
 import { REMEMBERED_POLLS } from '../../health/last-values.ts';
 import { failedPoll } from '../../health/testing/builders.ts';
 import type { Sample } from '../../parse/sample.ts';
@@ -14,8 +16,6 @@ import {
   sample,
   statesOf,
 } from '../../testing/configs.ts';
-import { NO_VALUES } from '../../values/cache-values.ts';
-import { limitKbpsOf } from '../../values/traffic-limit.ts';
 import { type LimitContext, limitsOf } from './limits.ts';
 
 const T = Date.UTC(2026, 4, 7);

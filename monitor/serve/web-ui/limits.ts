@@ -4,7 +4,8 @@ import type {
   NetworkInterface,
   Profile,
   Threshold,
-} from '../../../common/traffic-ops/monitoring.ts';
+} from '../../../common/snapshot/monitoring.ts';
+import type { Substitute } from '../../fleet/values/cache-values.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
 import { whyErrorsAreUncounted } from '../../health/error-window.ts';
 import {
@@ -17,7 +18,6 @@ import {
 } from '../../health/thresholds.ts';
 import { interfaceVitals, type Vitals } from '../../health/vitals.ts';
 import type { Outlier } from '../../peers/error-outliers.ts';
-import type { Substitute } from '../../values/cache-values.ts';
 import { currentVitals, soleInterfaceKbps } from '../cache-statuses.ts';
 
 export interface Limit {

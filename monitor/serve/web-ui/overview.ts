@@ -1,6 +1,6 @@
-import { dateMsOf } from '../../../common/traffic-ops/cr-config.ts';
-import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
-import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import { dateMsOf } from '../../../common/snapshot/cr-config.ts';
+import type { TrafficOpsStatus } from '../../../common/snapshot/feed/feed.ts';
+import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
 import { cdnFileName, type Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
@@ -8,7 +8,7 @@ import type { Routers } from '../../history/router-activity.ts';
 import { failedPolls } from '../failed-polls.ts';
 import { type Identity, versionText } from '../identity.ts';
 import type { MarksOf } from '../protection-marks.ts';
-import type { Usage } from './usage.ts';
+import type { Usage } from '../usage.ts';
 
 /** The input of `/api/overview`. */
 export interface Overview {

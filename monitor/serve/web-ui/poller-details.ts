@@ -1,8 +1,8 @@
 /** The part of a cache's details that only a monitor that polls it has. */
 import { cacheName } from '../../../common/ids.ts';
+import type { PollerDetails } from '../../fleet/values/details-format.ts';
+import type { Poller } from '../../fleet/values/values-format.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
-import type { PollerDetails } from '../../values/details-format.ts';
-import type { Poller } from '../../values/values-format.ts';
 import { localStatusText } from '../cache-statuses.ts';
 import { shownValues, substituteOf } from '../cache-values.ts';
 import { marksOf } from '../protection-marks.ts';

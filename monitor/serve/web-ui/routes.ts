@@ -3,6 +3,7 @@ import { monotonicNow } from '../../../common/time.ts';
 import { type CacheState, upFromOf } from '../../health/cache-state.ts';
 import { statusText } from '../../health/status-text.ts';
 import { isFamilyDown } from '../../peers/lost-family.ts';
+import { CACHE_FILTERS, hasFilter } from '../cache-filter.ts';
 import { shownValues } from '../cache-values.ts';
 import type { Route } from '../http/app.ts';
 import { type BodySource, CachedResponse } from '../http/cached-response.ts';
@@ -12,7 +13,7 @@ import type { Query } from '../http/url.ts';
 import { type MarksOf, marksOf } from '../protection-marks.ts';
 import { noVerdictsReason, type Served } from '../served.ts';
 import type { SharedValues } from '../totals.ts';
-import { CACHE_FILTERS, hasFilter } from './cache-filter.ts';
+import { usageOf } from '../usage.ts';
 import {
   type CacheDetailSource,
   type CacheTableSource,
@@ -27,7 +28,6 @@ import { serviceTableParts } from './delivery-services.ts';
 import { historyRoutes } from './history-routes.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
 import { fromPoller, limitsOfCache } from './poller-details.ts';
-import { usageOf } from './usage.ts';
 
 const FAMILIES = ['ipv4', 'ipv6'] as const;
 

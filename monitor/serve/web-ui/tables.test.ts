@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
-import { parseStatusText } from '../../compat/status-texts.ts';
+import { ownValues } from '../../fleet/values/cache-values.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import { RecentPolls } from '../../history/recent-polls.ts';
+import { parseStatusText } from '../../health/parse-status-text.ts';
+import { RecentPolls } from '../../stats/recent-polls.ts';
 import {
   cacheServer,
   networkInterface,
@@ -15,7 +16,6 @@ import {
   snapshotOf,
   statesOf,
 } from '../../testing/configs.ts';
-import { ownValues } from '../../values/cache-values.ts';
 import type { Reply } from '../http/reply.ts';
 import { parseQuery } from '../http/url.ts';
 import { NO_MARKS } from '../protection-marks.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
-import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig } from '../../../common/snapshot/monitoring.ts';
 import { finish } from '../../../common/work.ts';
-import { buildStatInfo } from '../computed-stats.ts';
 import { sampleOf } from '../testing/samples.ts';
+import { buildStatInfo } from './computed-stats.ts';
 import { historyLimits, StatHistory } from './stat-history.ts';
 
 const [edge1, edge2] = [cacheName('edge-1'), cacheName('edge-2')];

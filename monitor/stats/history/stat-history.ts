@@ -1,10 +1,10 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
-import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
+import type { MonitoringConfig } from '../../../common/snapshot/monitoring.ts';
 import type { Work } from '../../../common/work.ts';
 import type { Sample } from '../../parse/sample.ts';
-import type { StatInfo } from '../computed-stats.ts';
 import { CacheHistory } from './cache-history.ts';
+import type { StatInfo } from './computed-stats.ts';
 import { type StatLayout, StatLayouts } from './stat-layout.ts';
 
 /** Longer histories would need too much memory. At one poll every six seconds, this is 100 minutes. */

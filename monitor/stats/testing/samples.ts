@@ -5,7 +5,7 @@ import {
   type DeliveryServiceId,
   deliveryServiceId,
 } from '../../../common/ids.ts';
-import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
+import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { NO_CAUSE } from '../../health/cause.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';

@@ -1,4 +1,5 @@
 /** Shows a cache's availability and outages for a day and a week. */
+
 import type { Availability, CacheHistory } from '../types.ts';
 import { element } from './dom.ts';
 import { duration, plural, shareText } from './format.ts';

@@ -1,4 +1,5 @@
 /** The side panel with the details of one cache: reads them, and puts their parts together. */
+
 import type { Cache, CacheDetail, CacheHistory, Change, MonitorGroups, PeerStates } from '../types.ts';
 import { drawAvailability } from './cache-availability.ts';
 import { drawConfiguration, drawInterfaces, drawLastPolls } from './cache-facts.ts';

@@ -1,4 +1,5 @@
 /** The lower part of a cache's details: interfaces, configuration and the last polls. */
+
 import type { CacheDetail, PollerDetail } from '../types.ts';
 import { element } from './dom.ts';
 import { ago, bitRate, interval } from './format.ts';

@@ -1,4 +1,5 @@
 /** Shows the recent health polls of a cache, from whichever monitor polls it. */
+
 import type { CacheHistory, HistoryPoll } from '../types.ts';
 import { sparkline, verdictBand } from './chart.ts';
 import { element } from './dom.ts';

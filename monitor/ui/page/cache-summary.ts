@@ -1,4 +1,5 @@
 /** The top of a cache's details: its state, the cause, and how close it is to its limits. */
+
 import type { Cache, CacheDetail } from '../types.ts';
 import { pair } from './cache-facts.ts';
 import { drawLimits } from './cache-limits.ts';

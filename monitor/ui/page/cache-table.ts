@@ -2,6 +2,7 @@
  * The data behind the table of caches: parsing, filtering, sorting and counting. Each cache has one object
  * that is updated in place, so that 5,000 caches cost only a few milliseconds.
  */
+
 import type {
   Cache,
   CacheFilter,

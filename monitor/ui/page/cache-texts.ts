@@ -1,4 +1,5 @@
 /** The state of a cache and its cause in words, for the table and the details. */
+
 import type { Cache, Condition } from '../types.ts';
 import { outlierText } from './protection.ts';
 import { causeFirst } from './reasons.ts';

@@ -1,4 +1,5 @@
 /** Lists what each monitor and group says about one cache. */
+
 import type { CacheDetail, MonitorGroups, Opinion, PeerStates } from '../types.ts';
 import { element } from './dom.ts';
 import { causeFirst, readReason } from './reasons.ts';

@@ -1,4 +1,5 @@
 /** The table of cachegroups. Clicking one lists its caches. */
+
 import type { Cache, CachegroupSortKey, PageState } from '../types.ts';
 import { type Cachegroup, cachegroupsOf, knownCapacity, pickCachegroups } from './cachegroups.ts';
 import { conditionWords } from './caches-view.ts';

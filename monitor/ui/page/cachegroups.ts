@@ -1,4 +1,5 @@
 /** The data behind the table of cachegroups. */
+
 import type { CachegroupSortKey, PageState } from '../types.ts';
 import type { Load, MeasuredCache } from './capacity.ts';
 import { hasFailed, loadsByCachegroup, NEARLY_FULL, sendingOf, survivalOf, useOf } from './capacity.ts';

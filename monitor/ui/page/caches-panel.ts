@@ -1,4 +1,5 @@
 /** The Caches view: applies the filters to the table and shows the result. */
+
 import type {
   Cache,
   CacheIndexDocument,

@@ -1,4 +1,5 @@
 /** Renders the header and rows of the table of caches. */
+
 import type { Cache, Condition, Since, SortKey } from '../types.ts';
 import { type CacheTable, hasWarning, sinceOf } from './cache-table.ts';
 import { reasonOf } from './cache-texts.ts';

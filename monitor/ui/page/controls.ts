@@ -2,6 +2,7 @@
  * Keyboard and mouse input: tabs, fields, buttons and shortcuts. In the HTML, `data-key` names the part of
  * the page state that a control sets.
  */
+
 import type { PageState, ViewName } from '../types.ts';
 import { byId, element, setAttribute, setText } from './dom.ts';
 import { viewKeys, views } from './page-state.ts';

@@ -1,4 +1,5 @@
 /** Exports tables as CSV files (RFC 4180). */
+
 import type {
   Cache,
   CdnPoint,

@@ -1,4 +1,5 @@
 /** The CDN's events, newest first: in the sidebar and in the Events view. */
+
 import type { Change, Incident, MonitorEvent, PageState } from '../types.ts';
 import { byId, setAttribute, setText } from './dom.ts';
 import { count, dayAndTime, moment } from './format.ts';

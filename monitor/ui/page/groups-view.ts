@@ -1,4 +1,5 @@
 /** The Groups view: which monitors are live, which group polls what, and which handovers are in progress. */
+
 import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
 import { duration, lastingText, visible } from './format.ts';

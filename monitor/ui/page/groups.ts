@@ -1,4 +1,5 @@
 /** Interprets `/api/monitor-groups`: which group polls what, and which members are live. */
+
 import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from '../types.ts';
 import { ageRank, sortedBy } from './sorting.ts';
 

@@ -1,4 +1,5 @@
 /** History charts for one cache in its details, and for the whole CDN in the Trends view. */
+
 import type { CachePoint, CdnPoint, Trend, TrendRange } from '../types.ts';
 import { availabilityChart, chart, fitSpan, sparkline, withGaps } from './chart.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';

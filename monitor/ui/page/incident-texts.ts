@@ -1,4 +1,5 @@
 /** The words for an incident: what changed and why, then whom it affects. */
+
 import type { Change, ChangeKind, Incident, SubjectKind } from '../types.ts';
 import { count, listOf } from './format.ts';
 import { causeFirst } from './reasons.ts';

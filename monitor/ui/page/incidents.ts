@@ -2,6 +2,7 @@
  * A list of incidents, one line each, and its queries. A line with several changes or with details can be
  * expanded.
  */
+
 import type { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from '../types.ts';
 import { element, placeInOrder, replaceChanged, setAttribute } from './dom.ts';
 import { count, dateAndTime, wordsIn } from './format.ts';

@@ -1,4 +1,5 @@
 /** The table of the caches that have failed most. Clicking one opens its details. */
+
 import type { FailedCache, OutagesDocument, PageState } from '../types.ts';
 import { byId, element, followRowLinks, replaceChanged, setAttribute, setText } from './dom.ts';
 import { count, dayAndTime, duration, moment, plural, shareText } from './format.ts';

@@ -1,4 +1,5 @@
 /** The texts about kept, held and outlier caches; see docs/protection.md. */
+
 import type { Cache, CacheDetail, Protection } from '../types.ts';
 import { count, duration, listOf, moment, percent, plural, roughly } from './format.ts';
 

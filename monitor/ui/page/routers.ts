@@ -1,4 +1,5 @@
 /** Answers "are routers asking?", for the tile and the `status` command. */
+
 import type { Overview } from '../types.ts';
 import { listOf, plural, roughly } from './format.ts';
 

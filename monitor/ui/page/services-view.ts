@@ -1,4 +1,5 @@
 /** The table of delivery services. Clicking one lists its caches. */
+
 import type { Condition, DeliveryService, PageState, ServiceSortKey } from '../types.ts';
 import { conditionWords, showSince } from './caches-view.ts';
 import { byId, element, meter, replaceChanged, setAttribute, setText } from './dom.ts';

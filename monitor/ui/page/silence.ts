@@ -1,4 +1,5 @@
 /** Links to a new silence in Alertmanager. */
+
 import type { Overview } from '../types.ts';
 import { element } from './dom.ts';
 

@@ -1,6 +1,7 @@
 /**
  * Interprets the member `site` of `/api/monitor-groups`: this monitor's site, and what it knows of the others.
  */
+
 import type { MonitorGroup, MonitorGroups, OtherSite, Site } from '../types.ts';
 import { dateAndTime, duration } from './format.ts';
 import { healthOf } from './groups.ts';

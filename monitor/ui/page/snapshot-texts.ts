@@ -1,4 +1,5 @@
 /** Describes the snapshot in force, and why a newer one is not. */
+
 import type { Overview } from '../types.ts';
 import { ago, dateAndTime, duration, moment } from './format.ts';
 import { withPeriod } from './reasons.ts';

@@ -1,6 +1,7 @@
 /**
  * The browser tab's title and icon, and the "live" indicator. They must never look healthier than the CDN is.
  */
+
 import type { MonitorGroups, Overview } from '../types.ts';
 import { FULL } from './capacity.ts';
 import { usePercent } from './capacity-texts.ts';

@@ -1,4 +1,5 @@
 /** The top of the page: the monitor's identity, the state of the CDN, and warnings about the data shown. */
+
 import type { GroupMember, MonitorGroups, Overview } from '../types.ts';
 import { FULL } from './capacity.ts';
 import { capacityTile, partialText, usePercent } from './capacity-texts.ts';

@@ -1,4 +1,5 @@
 /** The time filter of the Events view. */
+
 import type { PageState, Period } from '../types.ts';
 import { dayAndTime, duration, plural } from './format.ts';
 

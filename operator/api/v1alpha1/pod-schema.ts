@@ -1,6 +1,6 @@
 import type { V1PodSpec } from '@kubernetes/client-node';
 import Type from 'typebox';
-import type { Wire } from '../../kube/wire.ts';
+import type { Wire } from '../wire.ts';
 import { anything, fields, oneOf, type Rule, text, texts, whole } from './schema-kinds.ts';
 
 /** Quantities by the name of their resource, e.g. `memory`: `512Mi`. */

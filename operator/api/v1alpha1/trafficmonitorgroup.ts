@@ -1,6 +1,6 @@
 import type { V1ObjectMeta } from '@kubernetes/client-node';
 import type Type from 'typebox';
-import type { Wire } from '../../kube/wire.ts';
+import type { Wire } from '../wire.ts';
 import type { DeepReadonly } from './schema-kinds.ts';
 import type { specSchema } from './spec-schema.ts';
 import type { statusSchema } from './status-schema.ts';

@@ -1,4 +1,4 @@
-import type { ConditionFacts } from '../group-conditions.ts';
+import type { ConditionFacts } from '../status/group-conditions.ts';
 
 /** A live and ready member. */
 export const member = (name: string, changes: Partial<ConditionFacts['members'][number]> = {}) => ({

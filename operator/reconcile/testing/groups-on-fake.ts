@@ -17,14 +17,14 @@ import type {
   TrafficMonitorGroup,
   TrafficMonitorGroupSpec,
 } from '../../api/v1alpha1/trafficmonitorgroup.ts';
+import { jsonLog } from '../../config/log.ts';
+import { readSettings } from '../../config/settings.ts';
 import { APPLIED_KINDS, findAppliedKind, GROUPS, type PodObject } from '../../kube/kinds.ts';
-import { jsonLog } from '../../log.ts';
-import { readSettings } from '../../settings.ts';
+import { Liveness } from '../../leases/liveness.ts';
 import { Applier } from '../applier.ts';
 import type { CdnController } from '../cdn-controller.ts';
 import { FINALIZER } from '../finalizer.ts';
-import { GroupController } from '../group-controller.ts';
-import { Liveness } from '../liveness.ts';
+import { GroupController } from '../group/group-controller.ts';
 import type { OperatorContext } from '../operator-context.ts';
 import { resolveGroup } from '../resolve-group.ts';
 import { WorkQueue } from '../work-queue.ts';

@@ -1,5 +1,5 @@
-import type { CacheReach, Reach } from '../../../common/reach.ts';
-import type { LeaseReport } from '../lease-report.ts';
+import type { CacheReach, Reach } from '../../../common/assignment/reach.ts';
+import type { LeaseReport } from '../../leases/lease-report.ts';
 
 type ReachChanges = Partial<Omit<Reach, 'caches'>> & { readonly caches?: Partial<CacheReach> };
 

@@ -3,9 +3,9 @@ import type { Stored } from '../../../common/kube/objects.ts';
 import { NAMESPACE } from '../../../common/kube/testing/harness.ts';
 import type { TrafficMonitorGroupSpec } from '../../api/v1alpha1/trafficmonitorgroup.ts';
 import type { PodObject } from '../../kube/kinds.ts';
+import type { LeaseReport } from '../../leases/lease-report.ts';
 import { REVISION_LABEL, templateHashOf } from '../../resources/names.ts';
-import { templatesOf } from '../last-good-template.ts';
-import type { LeaseReport } from '../lease-report.ts';
+import { templatesOf } from '../rollout/last-good-template.ts';
 import { groupsOnFake } from './groups-on-fake.ts';
 import { reportWith } from './lease-reports.ts';
 

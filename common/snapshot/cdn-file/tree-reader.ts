@@ -1,0 +1,137 @@
+/** Reads the mappings of a CDN file, and collects every problem with its line. Keys ignore letter case. */
+import { closestName } from '../../spelling.ts';
+import { UNDECODABLE } from '../../text-encoding.ts';
+import { withoutCredentialsInText } from '../../url-credentials.ts';
+import { CdnFileError } from './cdn-file.ts';
+import { isName, type Key, type Keys, NAME_RULE, type Value } from './keys.ts';
+import type { Entry, YamlNode } from './yaml-tree.ts';
+
+/** Reading stops at this many problems. */
+const MAX_PROBLEMS = 10;
+
+/** The keys of one mapping, in their proper spelling. */
+export interface Fields {
+  /** The valid values. */
+  readonly values: ReadonlyMap<string, Value>;
+  /** All known keys that are present, also those with an invalid value. */
+  readonly entries: ReadonlyMap<string, Entry>;
+  /** False if a problem in it has been reported. A key that seems missing may then be misspelled. */
+  readonly isClean: boolean;
+}
+
+/** Quotes a text of the file for a message. It may be a URL in the wrong place. */
+export function quoted(text: string): string {
+  const shown = withoutCredentialsInText(text);
+  return JSON.stringify(shown.length > 80 ? `${shown.slice(0, 80)}…` : shown);
+}
+
+export class TreeReader {
+  readonly #problems: { readonly line: number; readonly cause: string }[] = [];
+
+  /** @throws CdnFileError once there are many problems */
+  refuse(line: number, cause: string): void {
+    if (this.#problems.push({ line, cause }) >= MAX_PROBLEMS) this.finish();
+  }
+
+  /** @throws CdnFileError if there was any problem */
+  finish(): void {
+    const sorted = this.#problems.toSorted((a, b) => a.line - b.line);
+    if (sorted.length > 0) throw new CdnFileError(sorted.map(({ line, cause }) => `line ${line}: ${cause}`));
+  }
+
+  /**
+   * Returns the entries of a mapping whose keys are names, such as `caches`.
+   * @param lines the lines of the names so far, by name in lower case. It gets the new ones.
+   */
+  named(section: Entry | undefined, noun: string, lines: Map<string, number>): Entry[] {
+    if (section === undefined) return [];
+    return this.#entriesOf(section, quoted(section.key)).filter(({ key, line }) => {
+      const first = lines.get(key.toLowerCase());
+      if (first !== undefined) this.refuse(line, `${noun} ${quoted(key)} is already on line ${first}`);
+      else if (!isName(key))
+        this.refuse(line, `the name of ${noun} ${quoted(key)} ${brokenRule(key, NAME_RULE)}`);
+      lines.set(key.toLowerCase(), first ?? line);
+      return first === undefined;
+    });
+  }
+
+  /**
+   * Reads a mapping with known keys.
+   * @param owner its name in messages
+   * @param sections further keys, whose values the caller reads
+   */
+  fields(mapping: Entry, owner: string, keys: Keys, sections: readonly string[] = []): Fields {
+    const before = this.#problems.length;
+    const values = new Map<string, Value>();
+    const entries = new Map<string, Entry>();
+    for (const entry of this.#entriesOf(mapping, owner)) {
+      const { line } = entry;
+      const [name, key] = lookUp(entry.key, keys, sections);
+      const first = entries.get(name ?? '');
+      if (name === undefined)
+        this.refuse(line, unknownKey(entry.key, owner, [...Object.keys(keys.named), ...sections]));
+      else if (first !== undefined) this.refuse(line, `${owner} already has ${name} on line ${first.line}`);
+      else {
+        entries.set(name, entry);
+        const value = key && this.#valueOf(entry, `${name} of ${owner}`, key);
+        if (value !== undefined) values.set(name, value);
+      }
+    }
+    return { values, entries, isClean: this.#problems.length === before };
+  }
+
+  #entriesOf({ line, value }: Entry, owner: string): readonly Entry[] {
+    if (value.kind === 'map') return value.entries;
+    const found =
+      value.kind === 'list' ? 'is a list' : value.text === null ? 'is empty' : 'is a single value';
+    this.refuse(line, `${owner} ${found}: it must have lines of the form "name: value", indented below it`);
+    return [];
+  }
+
+  #valueOf({ line, value: node }: Entry, place: string, key: Key): Value | undefined {
+    const text = textOf(node, key);
+    const value = text === null || text.includes(UNDECODABLE) ? undefined : key.read(text);
+    if (value !== undefined) return value;
+    const found = node.kind === 'text' ? ' has no value:' : ' is not a single value:';
+    const shown = text === null ? found : key.isSecret ? '' : ` is ${quoted(text)}:`;
+    this.refuse(line, `${place}${shown} ${brokenRule(text ?? '', key.rule)}`);
+    return undefined;
+  }
+}
+
+function textOf(node: YamlNode, key: Key): string | null {
+  if (node.kind === 'text') return node.text?.trim() ?? null;
+  if (node.kind !== 'list' || !key.isList) return null;
+  const texts = node.items.map((item) => (item.kind === 'text' ? item.text : null));
+  return texts.includes(null) ? null : texts.join(',');
+}
+
+const brokenRule = (text: string, rule: string): string =>
+  text.includes(UNDECODABLE) ? 'has invalid characters; save the file as UTF-8' : `must be ${rule}`;
+
+/** Returns the proper spelling of a key, and its rules unless it is a section. */
+function lookUp(typed: string, { named, prefixed = {} }: Keys, sections: readonly string[]): [string?, Key?] {
+  const lower = typed.toLowerCase();
+  if (sections.includes(lower)) return [lower];
+  const name = Object.hasOwn(named, typed)
+    ? typed
+    : Object.keys(named).find((known) => known.toLowerCase() === lower);
+  const key = name === undefined ? undefined : named[name];
+  if (name !== undefined && key !== undefined) return [name, key];
+  for (const [prefix, open] of Object.entries(prefixed))
+    if (lower.startsWith(prefix) && lower !== prefix) return [prefix + typed.slice(prefix.length), open];
+  return [];
+}
+
+function unknownKey(typed: string, owner: string, known: readonly string[]): string {
+  const meant = closestName(typed, known);
+  // Without a space, YAML takes the value for a part of the key. It may have a password.
+  const [start = '', ...rest] = typed.split(/[:=]/);
+  const advice =
+    rest.length > 0
+      ? 'put a colon and a space between key and value'
+      : meant === null
+        ? `its keys are ${known.slice(0, 12).join(', ')}${known.length > 12 ? ', …' : ''}`
+        : `did you mean ${meant}?`;
+  return `${owner} has the unknown key ${quoted(start)}: ${advice}`;
+}

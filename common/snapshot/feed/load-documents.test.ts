@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { cacheName, deliveryServiceId } from '../../ids.ts';
+import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
+import { monitoringWithCaches } from '../../traffic-ops/testing/fixtures.ts';
+import { decodeMonitoring } from '../decode-monitoring.ts';
+import { DecodeOnce } from './decode-once.ts';
+import {
+  loadCrConfig,
+  loadCrConfigServices,
+  loadMonitoring,
+  MAX_INLINE_BYTES,
+  WorkerError,
+  withStatuses,
+} from './load-documents.ts';
+
+const edge1 = cacheName('edge-1');
+
+for (const [where, padding] of [
+  ['in this thread', ''],
+  ['in a worker thread', ' '.repeat(MAX_INLINE_BYTES)],
+]) {
+  const documentOf = (value: unknown) => new GzippedDocument(Buffer.from(JSON.stringify(value) + padding));
+
+  test(`a monitoring config is decoded ${where}, and its caches share equal lists`, async () => {
+    const config = await loadMonitoring(documentOf(monitoringWithCaches(3)));
+    assert.deepEqual(config, decodeMonitoring(monitoringWithCaches(3)));
+    assert.equal(new Set([...config.caches.values()].map((cache) => cache.deliveryServices)).size, 1);
+  });
+
+  test(`a CDN snapshot is decoded ${where}, and keeps its bytes`, async () => {
+    const contentServers = { 'edge-1': { status: 'ONLINE', deliveryServices: { demo: [] } } };
+    const document = documentOf({ stats: { date: 5 }, contentServers });
+    const crConfig = await loadCrConfig(document);
+    assert.equal(crConfig.document, document);
+    assert.deepEqual([crConfig.stats, crConfig.caches], [{ date: 5 }, new Map([[edge1, 'ONLINE']])]);
+    const { assigned } = await loadCrConfigServices(crConfig);
+    assert.deepEqual(assigned, new Map([[edge1, [deliveryServiceId('demo')]]]));
+  });
+
+  test(`statuses are replaced ${where}`, async () => {
+    const changed = await withStatuses(documentOf(monitoringWithCaches(2)), new Map([[edge1, 'ADMIN_DOWN']]));
+    assert.equal((await loadMonitoring(changed)).caches.get(edge1)?.status, 'ADMIN_DOWN');
+  });
+
+  test(`an unusable document is refused ${where}, with the reason`, async () => {
+    await assert.rejects(loadMonitoring(documentOf({})), { message: /^MonitorConfig.TrafficServer empty/ });
+  });
+}
+
+test('a failed thread is reported, and the document gets another attempt', async (t) => {
+  const damaged = new GzippedDocument(Buffer.alloc(MAX_INLINE_BYTES + 1), Buffer.from('not gzip'));
+  const load = t.mock.fn(loadMonitoring);
+  const once = new DecodeOnce(load);
+  await assert.rejects(once.decode(damaged, undefined), WorkerError);
+  await assert.rejects(once.decode(damaged, undefined), /the thread that decodes the document failed/);
+  assert.equal(load.mock.callCount(), 2);
+});

@@ -1,0 +1,293 @@
+import { type CdnName, cdnName, monitorName } from '../../ids.ts';
+import { messageOf } from '../../log.ts';
+import { type Clock, systemClock } from '../../time.ts';
+import { pollIntervalMs } from '../../traffic-ops/backoff.ts';
+import { SnapshotRejected } from '../../traffic-ops/errors.ts';
+import type { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
+import { newNames } from '../cache-identity.ts';
+import { crConfigProblem, dateMsOf } from '../cr-config.ts';
+import { changesCaches, type Documents, type PollChanges, pollChanges } from '../guards/poll-changes.ts';
+import {
+  changedStatuses,
+  type GuardConditions,
+  lostPolls,
+  RECENT_BACKUP_MS,
+  ShrinkGuard,
+  type TrialFailure,
+  whileHeldBack,
+} from '../guards/shrink-guard.ts';
+import { snapshotId } from '../guards/snapshot-id.ts';
+import type { CrConfig, MonitoringConfig, Snapshot } from '../monitoring.ts';
+import type { PollingProtocol } from '../polling-protocols.ts';
+import { type BackupDocuments, BackupFiles } from './backup-files.ts';
+import { configuredCdnOf, type TrafficOpsFeedOptions } from './feed-options.ts';
+import type { FeedReport } from './feed-report.ts';
+import { type Accepted, type FeedState, isSameSnapshot, OWN_COPY } from './feed-state.ts';
+import { loadMonitoring, withProfilesOf, withStatuses } from './load-documents.ts';
+
+/** Both documents, as Traffic Ops has just sent them, or as made from a CDN file. */
+export interface Fetched {
+  readonly source: 'traffic-ops' | 'file';
+  readonly cdn: CdnName;
+  readonly monitoring: { readonly value: MonitoringConfig; readonly document: GzippedDocument };
+  readonly crConfig: CrConfig;
+  readonly remoteAddress: string;
+}
+
+/** Decides which snapshot is in force: the newest from Traffic Ops, the previous one, or a stored copy. */
+export class SnapshotIntake {
+  readonly #options: TrafficOpsFeedOptions;
+  readonly #state: FeedState;
+  readonly #report: FeedReport;
+  readonly #signal: AbortSignal;
+  readonly #clock: Clock;
+  readonly #backups: BackupFiles | undefined;
+
+  constructor(options: TrafficOpsFeedOptions, state: FeedState, report: FeedReport, signal: AbortSignal) {
+    this.#options = options;
+    this.#state = state;
+    this.#report = report;
+    this.#signal = signal;
+    this.#clock = options.clock ?? systemClock;
+    this.#backups = options.backupFiles && new BackupFiles(options.backupFiles);
+  }
+
+  /** The time between polls of Traffic Ops. */
+  get intervalMs(): number {
+    const parameters = this.#state.accepted?.snapshot.monitoring.parameters;
+    return pollIntervalMs(parameters, this.#options.fallbackIntervalMs);
+  }
+
+  /**
+   * Puts a snapshot in force. While its trial has no result, only its statuses apply.
+   *
+   * @throws SnapshotRejected if it is refused or held back
+   */
+  async offer(fetched: Fetched): Promise<void> {
+    const { source, cdn, monitoring, crConfig, remoteAddress } = fetched;
+    const state = this.#state;
+    state.remoteAddress = remoteAddress;
+    const fresh = { crConfig, monitoring: monitoring.value };
+    await this.#preferRecentBackups(cdn, fresh);
+    // A file may go back to an earlier date, and must not get past the guard by naming another CDN.
+    const isFile = source === 'file';
+    const refusal = crConfigProblem(
+      crConfig.stats,
+      isFile ? undefined : state.previousOf(cdn),
+      this.#clock.now(),
+    );
+    const accepted = isFile || state.accepted?.snapshot.cdn === cdn ? state.accepted : undefined;
+    const isReleased =
+      refusal === undefined && accepted !== undefined && this.#isReleased(accepted.snapshot, fresh);
+    const inForce = isReleased ? await this.#follow(accepted, fetched) : accepted?.snapshot;
+    const failure = refusal === undefined && inForce !== undefined ? await this.#try(inForce, fresh) : null;
+    if (failure === 'pending' || this.#signal.aborted) return;
+    const nowMs = this.#clock.now();
+    if (refusal !== undefined) state.shrinkGuard.clearLost();
+    const problem =
+      refusal ?? state.shrinkGuard.problem(inForce, fresh, this.#guardConditions(nowMs), failure);
+    if (problem !== undefined) {
+      state.recordRejection(problem, crConfig.stats, monitoring.document, nowMs);
+      if (state.shrinkGuard.lost > 0) await this.#applyStatuses(fresh);
+      throw new SnapshotRejected(problem, crConfig.stats, remoteAddress);
+    }
+    state.addHistory(null, remoteAddress, crConfig.stats, nowMs);
+    state.setbacks.accept(dateMsOf(crConfig.stats), monitoring.document, nowMs);
+    await this.#accept({ cdn, ...fresh, source }, monitoring.document);
+    await this.#saveBackups(crConfig.document, monitoring.document);
+  }
+
+  /** Returns true if routers may have a snapshot with other caches than those in force. */
+  #isReleased(inForce: Documents, fresh: Documents): boolean {
+    const id = snapshotId(fresh);
+    return (
+      id !== snapshotId(inForce) && this.#options.isReleased?.(id) === true && changesCaches(inForce, fresh)
+    );
+  }
+
+  /**
+   * Puts a released snapshot in force with the old profiles, which routers do not see, so that only the new ones
+   * remain to be tried. Returns it, or undefined if there is no reason to keep them.
+   */
+  async #follow({ snapshot, monitoringDocument }: Accepted, fetched: Fetched): Promise<Snapshot | undefined> {
+    const { cdn, source, crConfig, monitoring } = fetched;
+    const fresh = { crConfig, monitoring: monitoring.value };
+    const isRisky = (before: Documents): boolean =>
+      (pollChanges(before, fresh) ?? lostPolls(before, fresh, this.#pollingProtocol)) !== undefined;
+    if (this.#state.shrinkGuard.lost > 0) this.#report.released(cdn);
+    if (this.#options.shrinkHoldMs === 0 || !isRisky(snapshot)) return undefined;
+    const { caches } = snapshot.monitoring;
+    const renamed = newNames(caches, fresh.monitoring.caches);
+    const profiles = new Map([...caches].map(([name, { profile }]) => [renamed.get(name) ?? name, profile]));
+    const document = await withProfilesOf(monitoring.document, monitoringDocument, profiles);
+    const mixed = { cdn, source, crConfig, monitoring: await loadMonitoring(document) };
+    if (!isRisky(mixed) || (await this.#needsNewSettings(mixed, fresh))) return undefined;
+    await this.#accept(mixed, document);
+    return mixed;
+  }
+
+  /** Tries the new poll settings of a snapshot. Returns null if they pass, or need no trial. */
+  async #try(inForce: Documents, fresh: Documents): Promise<TrialFailure | 'pending' | null> {
+    const { trial } = this.#options;
+    const state = this.#state;
+    const changes = this.#changesToTry(inForce, fresh);
+    if (trial === undefined || changes === null || state.trials.resultOf(changes) === 'passed') return null;
+    if (state.trials.resultOf(changes) === 'pending') state.withdrawRejection(this.#clock.now());
+    await this.#applyStatuses(fresh);
+    await this.#untilNextPoll(state.trials.run(changes, trial));
+    const result = state.trials.resultOf(changes);
+    return result === 'passed' ? null : result;
+  }
+
+  async #needsNewSettings(old: Documents, fresh: Documents): Promise<boolean> {
+    const changes = this.#changesToTry(old, fresh);
+    return changes !== null && (await this.#options.needsNewSettings?.(changes, this.#signal)) === true;
+  }
+
+  /** Settings that cannot work at all are held back without a trial. */
+  #changesToTry(inForce: Documents, fresh: Documents): PollChanges | null {
+    const { trial, shrinkHoldMs } = this.#options;
+    const changes = trial === undefined || shrinkHoldMs === 0 ? null : pollChanges(inForce, fresh);
+    return changes === null || lostPolls(inForce, fresh, this.#pollingProtocol) !== undefined
+      ? null
+      : changes;
+  }
+
+  /** Waits for a trial, but for at most one interval, so that long timeouts do not delay the next statuses. */
+  async #untilNextPoll<Result>(running: Promise<Result>): Promise<Result | null> {
+    const ended = new AbortController();
+    const due = this.#clock.sleep(
+      this.intervalMs,
+      AbortSignal.any([ended.signal, this.#signal, this.#state.pause.signal]),
+    );
+    return Promise.race([running, due.then(() => null)]).finally(() => ended.abort());
+  }
+
+  #guardConditions(nowMs: number): GuardConditions {
+    const { shrinkHoldMs: holdMs } = this.#options;
+    return {
+      holdMs,
+      intervalMs: this.intervalMs,
+      nowMs,
+      pollingProtocol: this.#pollingProtocol,
+      isFile: this.#options.cdnFile !== undefined,
+    };
+  }
+
+  get #pollingProtocol(): PollingProtocol {
+    return this.#options.pollingProtocol ?? 'both';
+  }
+
+  /**
+   * After a restart there is no current snapshot to compare a new one with. If this monitor might have held
+   * the new one back without the restart, it uses the backup files first.
+   */
+  async #preferRecentBackups(cdn: CdnName, fresh: Documents): Promise<void> {
+    const isNeeded = this.#state.accepted === undefined && this.#options.shrinkHoldMs > 0;
+    if (!isNeeded || this.#backups === undefined) return;
+    const nowMs = this.#clock.now();
+    const backup = await this.#backups.loadSince(nowMs - RECENT_BACKUP_MS);
+    if (backup === null || backup.crConfig.stats.CDN_name !== cdn) return;
+    const conditions = this.#guardConditions(nowMs);
+    const holdMs = conditions.holdMs - (nowMs - backup.inForceMs);
+    const problem =
+      holdMs > 0
+        ? new ShrinkGuard().problem(backup, fresh, { ...conditions, holdMs })
+        : lostPolls(backup, fresh, conditions.pollingProtocol);
+    if (problem !== undefined || !(await this.#skipsTrial(backup, fresh))) await this.#acceptCopy(backup);
+    else this.#options.onEvent?.({ kind: 'found', timeMs: nowMs, snapshot: backup });
+  }
+
+  /** Other monitors may hold new settings back, so a start skips their trial only if the old ones have stopped working. */
+  async #skipsTrial(backup: Documents, fresh: Documents): Promise<boolean> {
+    if (this.#changesToTry(backup, fresh) === null) return true;
+    return (await this.#untilNextPoll(this.#needsNewSettings(backup, fresh))) === true;
+  }
+
+  /**
+   * Applies only the cache statuses of a held-back snapshot, so that operators can still switch caches on and
+   * off. They also go into the backup files, to survive a restart.
+   */
+  async #applyStatuses(fresh: Documents): Promise<void> {
+    const { accepted } = this.#state;
+    if (accepted === undefined) return;
+    let { snapshot, monitoringDocument } = accepted;
+    const statuses = changedStatuses(snapshot.monitoring, fresh, this.#pollingProtocol);
+    const hasNewDate = snapshot.heldBack?.date !== (fresh.crConfig.stats.date ?? 0);
+    if (statuses.size > 0 || (hasNewDate && this.#options.needsHeldDates)) {
+      if (statuses.size > 0) monitoringDocument = await withStatuses(monitoringDocument, statuses);
+      snapshot = whileHeldBack({ ...snapshot, monitoring: await loadMonitoring(monitoringDocument) }, fresh);
+      this.#state.accepted = { ...accepted, snapshot, monitoringDocument };
+      if (statuses.size > 0) this.#report.statusesChanged(snapshot.cdn, statuses);
+      await this.#deliver(this.#state.accepted);
+    }
+    await this.#saveBackups(snapshot.crConfig.document, monitoringDocument);
+  }
+
+  async #accept(snapshot: Snapshot, monitoringDocument: GzippedDocument): Promise<void> {
+    const before = this.#state.accepted?.snapshot;
+    this.#state.accepted = { snapshot, monitoringDocument, acceptedAt: this.#clock.now() };
+    this.#state.trials.reset();
+    if (isSameSnapshot(before, snapshot)) return;
+    this.#report.accepted(snapshot);
+    await this.#deliver(this.#state.accepted);
+  }
+
+  async #deliver({ snapshot, monitoringDocument }: Accepted): Promise<void> {
+    try {
+      await this.#options.onSnapshot(snapshot, monitoringDocument);
+    } catch (error) {
+      this.#report.notApplied(snapshot, messageOf(error));
+    }
+  }
+
+  async #saveBackups(crConfig: GzippedDocument, monitoring: GzippedDocument): Promise<void> {
+    try {
+      await this.#backups?.save({ crConfig, monitoring });
+      this.#report.backupWritten();
+    } catch (error) {
+      this.#report.backupNotWritten(messageOf(error));
+    }
+  }
+
+  async useSeed(): Promise<void> {
+    const seed = this.#state.accepted === undefined ? this.#options.loadSeed?.() : null;
+    if (seed === null || seed === undefined) return;
+    try {
+      await this.#acceptCopy(seed);
+    } catch (error) {
+      this.#report.backupNotUsed(messageOf(error));
+    }
+  }
+
+  /** Missing or unusable files are not a problem yet: `useBackups` reports them if Traffic Ops fails too. */
+  async startFromBackups(): Promise<void> {
+    if (this.#state.accepted !== undefined || this.#backups === undefined) return;
+    try {
+      await this.#acceptCopy(await this.#backups.load());
+    } catch {}
+  }
+
+  /** Uses the backup files if there is no snapshot yet. */
+  async useBackups(): Promise<void> {
+    if (this.#state.accepted !== undefined || this.#backups === undefined) return;
+    try {
+      await this.#acceptCopy(await this.#backups.load());
+    } catch (error) {
+      this.#report.backupNotUsed(messageOf(error));
+    }
+  }
+
+  /** @throws Error if the copy belongs to another CDN */
+  async #acceptCopy({ monitoring, monitoringDocument, crConfig }: BackupDocuments): Promise<void> {
+    const backupCdn = cdnName(crConfig.stats.CDN_name ?? '');
+    // The configured name may be wrong, as Traffic Ops overrides it. A CDN that lists this monitor is ours.
+    const isOurs = monitoring.monitors.has(monitorName(this.#options.monitorName));
+    const cdn =
+      this.#state.confirmedCdn ?? (isOurs ? backupCdn : configuredCdnOf(this.#options)) ?? backupCdn;
+    if (cdn !== backupCdn) throw new Error(`the backup files belong to CDN ${backupCdn}, not to CDN ${cdn}`);
+    if (this.#signal.aborted) return;
+    this.#state.addHistory(null, OWN_COPY, crConfig.stats, this.#clock.now());
+    await this.#accept({ cdn, monitoring, crConfig, source: 'backup' }, monitoringDocument);
+  }
+}

@@ -1,0 +1,281 @@
+import type { CacheName } from '../../ids.ts';
+import { newNames } from '../cache-identity.ts';
+import { pollingProblem } from '../cache-probes.ts';
+import type { Snapshot } from '../monitoring.ts';
+import { type CacheServer, type CrConfig, type MonitoringConfig, parseServerStatus } from '../monitoring.ts';
+import type { PollingProtocol } from '../polling-protocols.ts';
+
+/**
+ * Losing fewer caches than this never holds a snapshot back: in a small CDN that is a large share, but
+ * normal. It does not apply to caches that become unpollable, which is a mistake in a CDN of any size.
+ */
+const MIN_LOST_CACHES = 10;
+
+/** If more than this share of the caches is lost at once, it is probably a mistake. */
+const MAX_LOST_SHARE = 0.25;
+
+export const isMassLoss = (lost: number, total: number): boolean =>
+  lost >= MIN_LOST_CACHES && lost > MAX_LOST_SHARE * total;
+
+/** Default time to hold back a snapshot that has lost many caches, in ms. */
+export const SHRINK_HOLD_MS = 300_000;
+
+/**
+ * After a start, the first snapshot is compared with the backup files if they were in force this recently.
+ */
+export const RECENT_BACKUP_MS = 3_600_000;
+
+/** The longest normal gap between two responses, unless Traffic Ops is polled less often. */
+const SLOW_RESPONSE_MS = 30_000;
+
+/** The parts of a snapshot that the guard needs. Monitors use one document, routers the other. */
+export interface GuardedSnapshot {
+  readonly crConfig: Pick<CrConfig, 'caches'>;
+  readonly monitoring: Pick<MonitoringConfig, 'caches' | 'profiles'>;
+}
+
+export interface GuardConditions {
+  /** The time for which caches must stay missing. 0 disables the guard. */
+  readonly holdMs: number;
+  /** Time between polls of Traffic Ops. */
+  readonly intervalMs: number;
+  readonly nowMs: number;
+  readonly pollingProtocol: PollingProtocol;
+  /** True if snapshots come from a CDN file. It only changes the advice. */
+  readonly isFile?: boolean;
+}
+
+/** New poll settings have failed at caches that answer today. */
+export interface TrialFailure {
+  /** The estimated number of caches that would go down. */
+  readonly lost: number;
+  /** Names the settings, and a cache with its error. */
+  readonly reason: string;
+}
+
+export interface Hold {
+  /** What the snapshot loses. */
+  readonly reason: string;
+  /** In ms since 1970, or null if the hold lasts until Traffic Ops is corrected. */
+  readonly untilMs: number | null;
+}
+
+/**
+ * Holds back a snapshot that loses many caches at once, because routers would drop healthy caches.
+ *
+ * If caches are missing, it waits until Traffic Ops has repeated the snapshot for a while. The cause may be a
+ * half-restored database. If the removal is intended, waiting does no harm: monitors see that the caches are
+ * down.
+ *
+ * If caches become unpollable or fail a trial, it waits until that is corrected. That is never intended: caches
+ * that should not be polled are ONLINE or OFFLINE.
+ */
+export class ShrinkGuard {
+  /** The time for which Traffic Ops has omitted the caches and when it last did, or null if it does not. */
+  #missing: { readonly forMs: number; readonly lastMs: number } | null = null;
+  #lost = 0;
+  #hold: Hold | null = null;
+
+  /** Null unless a snapshot is held back. */
+  get hold(): Hold | null {
+    return this.#lost > 0 ? this.#hold : null;
+  }
+
+  /** The number of caches lost in the held-back snapshot, or 0 if none is held back. */
+  get lost(): number {
+    return this.#lost;
+  }
+
+  /**
+   * Checks the latest snapshot from Traffic Ops. A long gap between responses counts only as one slow
+   * response, because the database may still be under repair during an outage.
+   * @param failure the result of the snapshot's trial, if it has failed one
+   * @returns the reason to hold the snapshot back, or undefined to accept it
+   */
+  problem(
+    inForce: GuardedSnapshot | undefined,
+    fresh: GuardedSnapshot,
+    { holdMs, intervalMs, nowMs, pollingProtocol, isFile = false }: GuardConditions,
+    failure: TrialFailure | null = null,
+  ): string | undefined {
+    if (inForce === undefined || isSame(inForce, fresh)) return this.#accept();
+    const losses = lossesOf(inForce, fresh, pollingProtocol);
+    const lost = losses.missing.length + losses.unpollable.length + (failure?.lost ?? 0);
+    const isBroken = failure !== null || stopsPolls(losses.unpollable.length, losses.polled);
+    if (holdMs === 0 || !(isBroken || isMassLoss(lost, losses.total))) return this.#accept();
+    const { forMs, lastMs } = this.#missing ?? { forMs: 0, lastMs: nowMs };
+    const countedMs = Math.min(Math.max(0, nowMs - lastMs), Math.max(2 * intervalMs, SLOW_RESPONSE_MS));
+    // Time spent with unpollable caches does not count towards the hold for missing ones.
+    this.#missing = { forMs: isBroken ? 0 : forMs + countedMs, lastMs: nowMs };
+    const leftMs = holdMs - this.#missing.forMs;
+    if (leftMs <= 0) return this.#accept();
+    this.#lost = lost;
+    const reason = [describeLosses(losses), failure?.reason].filter(Boolean).join('; ');
+    this.#hold = { reason, untilMs: isBroken ? null : nowMs + leftMs };
+    const source = isFile ? 'the file' : 'Traffic Ops';
+    const untilCorrected =
+      failure === null
+        ? `until ${source} is corrected; caches that monitors should not poll must be ONLINE or OFFLINE`
+        : `until ${source} is corrected, or the caches answer with the new settings`;
+    const end = isBroken
+      ? untilCorrected
+      : `until ${new Date(nowMs + leftMs).toISOString()}, or until ${source} has them again`;
+    const offline = isFile ? '' : '; OFFLINE does not apply, because snapshots omit such caches';
+    return `${reason}: held back ${end}; to take a cache out meanwhile, use ADMIN_DOWN, which applies immediately${offline}; to use the whole snapshot now, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
+  }
+
+  /** Call when the latest snapshot is rejected for another reason. The hold timer keeps its value. */
+  clearLost(): void {
+    this.#lost = 0;
+  }
+
+  #accept(): undefined {
+    this.#missing = null;
+    this.#lost = 0;
+  }
+}
+
+const isSame = (one: GuardedSnapshot, other: GuardedSnapshot): boolean =>
+  one.crConfig === other.crConfig && one.monitoring === other.monitoring;
+
+interface Losses {
+  /** The number of caches that could be lost. */
+  readonly total: number;
+  /** The number of those that monitors poll. */
+  readonly polled: number;
+  /** Caches missing from one of the new documents. */
+  readonly missing: readonly CacheName[];
+  /** Caches that would become unpollable, with the reason. Monitors report such caches as down. */
+  readonly unpollable: readonly (readonly [CacheName, string])[];
+}
+
+/**
+ * Returns the reason why a snapshot must never replace another, or undefined if it may. Used for stored
+ * copies, because a `ShrinkGuard` only sees what Traffic Ops sends.
+ */
+export function lostPolls(
+  inForce: GuardedSnapshot,
+  fresh: GuardedSnapshot,
+  protocol: PollingProtocol,
+): string | undefined {
+  const losses = lossesOf(inForce, fresh, protocol);
+  return stopsPolls(losses.unpollable.length, losses.polled) ? describeLosses(losses) : undefined;
+}
+
+/** Returns true if too many of the polled caches fail. One among several is no reason to hold back everything else. */
+export const stopsPolls = (failing: number, polled: number): boolean =>
+  failing > MAX_LOST_SHARE * polled && (failing > 1 || polled === 1);
+
+/**
+ * A cache that an operator has switched off is not lost, unless that happened while the snapshot was held
+ * back: otherwise switching caches off would let a broken snapshot through. The CDN snapshot in force still
+ * has the earlier status.
+ */
+function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: PollingProtocol): Losses {
+  const [before, after] = [pollingProblems(inForce, protocol), pollingProblems(fresh, protocol)];
+  let total = 0;
+  let polled = 0;
+  const missing: CacheName[] = [];
+  const unpollable: [CacheName, string][] = [];
+  const renamed = newNames(inForce.monitoring.caches, fresh.monitoring.caches);
+  for (const [name, server] of inForce.monitoring.caches) {
+    const newName = renamed.get(name) ?? name;
+    const status = parseServerStatus(newStatusOf({ name: newName, status: server.status }, fresh));
+    if (!inForce.crConfig.caches.has(name) || status === 'OFFLINE' || status === 'invalid') continue;
+    const isPolled = status !== 'ONLINE';
+    if (isPolled && before.has(name)) continue;
+    const next = fresh.crConfig.caches.has(newName) ? fresh.monitoring.caches.get(newName) : undefined;
+    // Monitors ignore a cache without a status.
+    const isMissing = next === undefined || next.status === '';
+    const problem = isPolled && !isMissing ? (after.get(newName) ?? null) : null;
+    const wasOff = parseServerStatus(inForce.crConfig.caches.get(name) ?? '') === 'ADMIN_DOWN';
+    if (status === 'ADMIN_DOWN' && (problem === null || wasOff)) continue;
+    total++;
+    if (isPolled) polled++;
+    if (isMissing) missing.push(name);
+    else if (problem !== null) unpollable.push([newName, problem]);
+  }
+  return { total, polled, missing, unpollable };
+}
+
+/** A config is compared when it arrives, at every poll while it is held back, and with its successor. */
+const knownProblems = new WeakMap<object, Partial<Record<PollingProtocol, ReadonlyMap<CacheName, string>>>>();
+
+/** Returns the caches that cannot be polled, each with the reason. */
+function pollingProblems(
+  { monitoring }: GuardedSnapshot,
+  protocol: PollingProtocol,
+): ReadonlyMap<CacheName, string> {
+  const known = knownProblems.get(monitoring)?.[protocol];
+  if (known !== undefined) return known;
+  const problems = new Map<CacheName, string>();
+  for (const server of monitoring.caches.values()) {
+    const problem = pollingProblem(server, monitoring.profiles.get(server.profile), protocol);
+    if (problem !== null) problems.set(server.name, problem);
+  }
+  knownProblems.set(monitoring, { [protocol]: problems });
+  return problems;
+}
+
+function describeLosses({ total, polled, missing, unpollable }: Losses): string {
+  const texts: string[] = [];
+  if (missing.length > 0) {
+    const some = `${missing.slice(0, 3).join(', ')}${missing.length > 3 ? ', …' : ''}`;
+    texts.push(`the snapshot lacks ${missing.length} of the ${total} caches (${some})`);
+  }
+  const [first] = unpollable;
+  if (first !== undefined) {
+    const [name, problem] = first;
+    texts.push(
+      `with the new snapshot, monitors could not poll ${unpollable.length} of ${polled} caches (${name}: ${problem})`,
+    );
+  }
+  return texts.join('; ');
+}
+
+/** The parts of a new snapshot that contain statuses. */
+interface StatusSource {
+  readonly monitoring: Pick<MonitoringConfig, 'caches'>;
+  readonly crConfig: Pick<CrConfig, 'caches'>;
+}
+
+/**
+ * Returns a cache's status in a new snapshot. Traffic Ops omits OFFLINE caches from the monitoring config,
+ * but the CDN snapshot may have them. If neither has a status, the old one stays.
+ */
+export const newStatusOf = (
+  { name, status }: Pick<CacheServer, 'name' | 'status'>,
+  { monitoring, crConfig }: StatusSource,
+): string => monitoring.caches.get(name)?.status || crConfig.caches.get(name) || status;
+
+/**
+ * Returns the new status of each current cache whose status has changed. A cache that is only pollable with
+ * the rest of the new snapshot keeps its status, because it would be reported down.
+ */
+export function changedStatuses(
+  inForce: Pick<MonitoringConfig, 'caches' | 'profiles'>,
+  fresh: StatusSource,
+  protocol: PollingProtocol,
+): ReadonlyMap<CacheName, string> {
+  const changed = new Map<CacheName, string>();
+  const renamed = newNames(inForce.caches, fresh.monitoring.caches);
+  for (const server of inForce.caches.values()) {
+    const status = newStatusOf(
+      { name: renamed.get(server.name) ?? server.name, status: server.status },
+      fresh,
+    );
+    if (status === server.status) continue;
+    const isPollable = pollingProblem(server, inForce.profiles.get(server.profile), protocol) === null;
+    if (isPollable || parseServerStatus(status) !== 'REPORTED') changed.set(server.name, status);
+  }
+  return changed;
+}
+
+/** Notes in the snapshot in force which of its statuses are those of the one that is held back. */
+export function whileHeldBack(inForce: Snapshot, fresh: Pick<Snapshot, 'monitoring' | 'crConfig'>): Snapshot {
+  const renamed = newNames(inForce.monitoring.caches, fresh.monitoring.caches);
+  const caches = [...inForce.monitoring.caches.values()].flatMap(({ name, status }) =>
+    newStatusOf({ name: renamed.get(name) ?? name, status: '' }, fresh) === status ? name : [],
+  );
+  return { ...inForce, heldBack: { date: fresh.crConfig.stats.date ?? 0, caches } };
+}

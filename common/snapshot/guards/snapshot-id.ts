@@ -1,0 +1,30 @@
+import { createHash } from 'node:crypto';
+import { getOrCreate } from '../../maps.ts';
+import type { MonitoringConfig } from '../monitoring.ts';
+import type { Documents } from './poll-changes.ts';
+
+const fileIds = new WeakMap<MonitoringConfig, string>();
+
+/** Names a snapshot for other monitors: by its date, or for a CDN file, whose time means nothing, by its content. */
+export const snapshotId = ({ monitoring, crConfig }: Documents): string =>
+  monitoring.isFromFile
+    ? getOrCreate(fileIds, monitoring, () => `file-${contentHash(monitoring)}`)
+    : String(crConfig.stats.date ?? 0);
+
+/** Returns the date in a snapshot's ID. That of a CDN file is NaN, and so neither older nor newer than any other. */
+export const dateOfId = (id: string): number => Number(id);
+
+/** It leaves out passwords, because monitors serve it. */
+function contentHash({ caches, monitors, cachegroups, profiles, parameters }: MonitoringConfig): string {
+  const shown = [...profiles.values()].map(
+    ({ pollingAuthorization, parameterNames, service, ...profile }) => ({
+      ...profile,
+      thresholds: profile.thresholds.map((one) => JSON.stringify(one)).sort(),
+      service: [service?.url, service?.host],
+    }),
+  );
+  const entries = [...caches.values(), ...monitors.values(), ...cachegroups, ...shown, ...parameters];
+  const digest = createHash('sha256');
+  for (const line of entries.map((one) => JSON.stringify(one)).sort()) digest.update(line);
+  return digest.digest('hex').slice(0, 16);
+}

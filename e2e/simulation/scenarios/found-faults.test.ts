@@ -1,0 +1,122 @@
+/**
+ * The seeds that have found a fault, each below a comment that names it. A change to what the simulation draws gives a
+ * seed another CDN, so give each fault a scenario too.
+ */
+
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { runSeed } from '../random-run.ts';
+import { testSeeds } from '../seed-tests.ts';
+
+testSeeds(
+  'mixed',
+  [
+    // Nothing ends a last state.
+    3,
+    // Facts are applied in the wrong order, or read from a status text.
+    5,
+    // The result of one IP family counts for the other.
+    15,
+    // A starting monitor serves verdicts too early.
+    225,
+    // A verdict returns from another monitor as evidence.
+    305,
+    // A poll that checks less overrules the owner.
+    386,
+    // A legacy or Go owner that loses its path takes healthy caches down in groups that reach them.
+    60, 214, 216, 669,
+    // A legacy or Go member keeps a delivery service up above its limit.
+    183, 325, 345,
+    // A monitor that reaches only slow, distant caches answers 503.
+    540,
+    // Failed statistics of a firewalled legacy member replace the owner's.
+    50226,
+    // A stand-in's first poll has no rate, and lifts an overload on a legacy owner.
+    60192,
+    // A starting legacy monitor takes a cache down before it has tried the other IP family.
+    60213,
+    // An older owner that missed the end of a maintenance keeps the cache ADMIN_DOWN; `exceptions.ts` allows that.
+    1742190759,
+    // The old ADMIN_DOWN of a legacy monitor decides an IP family that the owner does not poll.
+    910011,
+    // A member that restarts during a handover misses the traffic of the caches that the other members still poll.
+    895085,
+    // A cache that has moved and is not running stays up, because its owner cannot confirm its own network.
+    895096,
+    // A monitor that cannot reach a moved cache serves its last state as if it were measured.
+    896041,
+    // The simulation expects a status from a held snapshot that lacks the cache.
+    895017,
+    // The simulation expects a verdict from a group that sees the same as if it could not connect out.
+    895066,
+  ],
+);
+
+testSeeds(
+  'groups',
+  [
+    // A cache with two IP families dies with its group, and is found late.
+    1041, 50188, 60097,
+    // A group that is cut off becomes the stand-in for a dead site.
+    1742191127,
+    // The failed check of a monitor behind a firewall outdates another's answer.
+    920008,
+  ],
+);
+
+testSeeds(
+  'sites',
+  [
+    // The simulation expects news of a cache through a monitor whose snapshot lacks it.
+    1742190595,
+    // Old statuses get the date of a snapshot that arrives between two requests.
+    1742190680,
+  ],
+);
+
+testSeeds(
+  'outages',
+  [
+    // A restarting older owner is taken for silent.
+    93,
+    // All probes of a cachegroup go to its one cache with a firewall.
+    98,
+    // A last state that is a failure makes a later 403 count.
+    147,
+    // A cut-off site with most of the caches keeps answering.
+    257,
+    // With `pessimistic`, no monitor checks the dead caches of a site that cannot connect out.
+    896107,
+    // The simulation compares the time of a death with a router that had avoided the cache already.
+    895052, 895101,
+    // The simulation expects a minimum to keep a slow cache after its neighbours have recovered.
+    895081, 895186,
+  ],
+);
+
+testSeeds(
+  'snapshots',
+  [
+    // The statuses of a newer snapshot take a renamed cache for OFFLINE.
+    367,
+    // An owner whose caches all have a closed port cannot confirm its failures.
+    149,
+    // CrStates for peers keeps the former name of a cache.
+    1029,
+    // The caches of a dead group outweigh the failed trial of its stand-in.
+    1076,
+  ],
+);
+
+/** The monitor still has these faults. Each seed must fail in this way; once it passes, it belongs above. */
+const OPEN_FAULTS = [
+  // With stats_over_http and health.fall 3, a restarted legacy monitor needs about 10 s to see a bandwidth overload.
+  ['mixed', 70136, /WRONG: a-0 has a1-0 up over ipv4: .*maximum bandwidth exceeded/],
+] as const;
+
+for (const [kind, seed, expected] of OPEN_FAULTS) {
+  it(`the random CDN ${kind} ${seed} shows a known fault`, async () => {
+    const { failure } = await runSeed(kind, seed);
+    assert.match(failure ?? 'the seed passes; move it out of OPEN_FAULTS', expected);
+  });
+}

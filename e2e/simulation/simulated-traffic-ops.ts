@@ -1,0 +1,149 @@
+import { getOrCreate } from '../../common/maps.ts';
+import { response } from './plain-http.ts';
+import { FAILED_DISKS, SERVICES, type SimulatedCache } from './simulated-cache.ts';
+import {
+  addressOf,
+  CDN,
+  type Edit,
+  type Mode,
+  NEW_PATH,
+  PORTS,
+  type SimulatedSnapshot,
+  type World,
+  type WorldMonitor,
+} from './world.ts';
+
+/** The limit of each delivery service. */
+export const SERVICE_LIMIT_KBPS = 500_000;
+
+const ok = (value: unknown): Buffer => response(200, JSON.stringify({ response: value }));
+
+/** Answers the monitors' requests to Traffic Ops. */
+export class SimulatedTrafficOps {
+  readonly #world: World;
+  readonly #caches: readonly SimulatedCache[];
+  /** Keyed by snapshot, and then by the monitor's mode and the route. */
+  readonly #responses = new Map<SimulatedSnapshot, Map<string, Buffer>>();
+
+  constructor(world: World, caches: readonly SimulatedCache[]) {
+    this.#world = world;
+    this.#caches = caches;
+  }
+
+  answer(target: string, { name, mode }: WorldMonitor, snapshot: SimulatedSnapshot): Buffer {
+    if (target.endsWith('/login')) {
+      const alerts = [{ level: 'success', text: 'Successfully logged in.' }];
+      return response(200, JSON.stringify({ alerts }), 'Set-Cookie: mojolicious=session; Path=/');
+    }
+    if (target.includes('/servers')) return ok([{ hostName: name, cdn: CDN, type: 'RASCAL' }]);
+    const responses = getOrCreate(this.#responses, snapshot, () => new Map<string, Buffer>());
+    return getOrCreate(responses, mode + target, () =>
+      ok(target.endsWith('/snapshot') ? this.#crConfig(snapshot) : this.#monitoring(snapshot, mode)),
+    );
+  }
+
+  /** Only the caches of the first cachegroup serve `images`. */
+  #servers({ statuses, moves, edits }: SimulatedSnapshot) {
+    const { families, interfaceName } = this.#world.rules;
+    const listed = this.#caches.filter(({ name }) => statuses.get(name) !== 'missing');
+    return listed.map(({ name, firstCachegroup, ...cache }) => {
+      const isNew = (edit: Edit): boolean => edits?.get(name)?.includes(edit) === true;
+      const hostname = isNew('name') ? `${name}-new` : name;
+      const addresses = isNew('address') ? cache.newAddresses : cache.addresses;
+      const ipAddresses = families.map((family) => ({ address: addresses[family], serviceAddress: true }));
+      const services = firstCachegroup === this.#caches[0]?.firstCachegroup ? SERVICES : ['video'];
+      return {
+        ...{ hostname, hashId: name, fqdn: `${hostname}.cdn.test`, type: 'EDGE' },
+        port: isNew('port') ? PORTS.newHttp : PORTS.http,
+        profile: isNew('path') ? 'NEW' : 'EDGE',
+        status: statuses.get(name) ?? 'REPORTED',
+        cachegroup: moves?.get(name) ?? firstCachegroup,
+        interfaces: [{ name: interfaceName, monitor: true, maxBandwidth: 5_000_000, ipAddresses }],
+        deliveryServices: services.map((xmlId) => ({ xmlId })),
+      };
+    });
+  }
+
+  #crConfig(snapshot: SimulatedSnapshot): object {
+    const servers = this.#servers(snapshot).map(
+      ({ hostname, cachegroup, status, type, hashId, port, interfaces }) => [
+        hostname,
+        { cacheGroup: cachegroup, status, type, hashId, port, ip: interfaces[0]?.ipAddresses[0]?.address },
+      ],
+    );
+    return { contentServers: Object.fromEntries(servers), stats: { CDN_name: CDN, date: snapshot.date } };
+  }
+
+  /** The groups lie on the equator in their order, each with its cachegroups. */
+  #monitoring(snapshot: SimulatedSnapshot, mode: Mode): object {
+    const { groups } = this.#world.document;
+    const places = groups.flatMap(({ name: group }, index) => {
+      const caches = this.#caches.filter(({ site }) => site === group);
+      const names = caches.map(({ name, firstCachegroup }) => snapshot.moves?.get(name) ?? firstCachegroup);
+      return [group, ...new Set(names)].map((name) => ({
+        name,
+        coordinates: { latitude: 0, longitude: 1 + index },
+      }));
+    });
+    const monitors = groups.flatMap(({ name: cachegroup, members }) =>
+      members.map(({ name, host, port }) => ({
+        hostname: name,
+        fqdn: host,
+        port,
+        cachegroup,
+        status: 'ONLINE',
+      })),
+    );
+    return {
+      trafficServers: this.#servers(snapshot),
+      trafficMonitors: mode === 'reference' ? [] : monitors,
+      cacheGroups: places,
+      profiles: [
+        { name: 'EDGE', type: 'EDGE', parameters: this.#cacheParameters(snapshot.pollingPath) },
+        ...(snapshot.edits
+          ? [{ name: 'NEW', type: 'EDGE', parameters: this.#cacheParameters(NEW_PATH) }]
+          : []),
+      ],
+      deliveryServices: SERVICES.map((xmlId) => ({
+        ...{ xmlId, status: 'REPORTED', type: 'HTTP', totalKbpsThreshold: SERVICE_LIMIT_KBPS },
+        hostRegexes: [`.*\\.${xmlId}\\..*`],
+      })),
+      config: this.#monitorParameters(),
+    };
+  }
+
+  #cacheParameters(pollingPath = '/_astats'): object {
+    const { format, timeoutMs, protection, hasServiceUrl, hasStatPolls, queryTimeMs } = this.#world.rules;
+    return {
+      'health.polling.url': `http://\${hostname}${pollingPath}?application=&inf.name=\${interface_name}`,
+      'health.polling.format': format,
+      'health.connection.timeout': timeoutMs,
+      'history.count': 5,
+      'health.threshold.loadavg': '25',
+      ...(queryTimeMs > 0 && { 'health.threshold.queryTime': queryTimeMs }),
+      ...(hasStatPolls && { [`health.threshold.${FAILED_DISKS}`]: '<1' }),
+      ...(hasServiceUrl && { 'health.service.url': `http://\${hostname}:${PORTS.service}/health` }),
+      'health.min.available.percent': protection.minPercent,
+      'health.fall': protection.fall,
+      'health.rise': protection.rise,
+      'health.hold.max.ms': protection.maxHoldMs,
+      'health.errors.max.percent': protection.maxErrorPercent,
+    };
+  }
+
+  #monitorParameters(): object {
+    const { rules, document } = this.#world;
+    const sites = document.groups.map(({ name }, index) => [
+      `distributed_polling.site.${name}`,
+      `https://${addressOf('site', index)}:${PORTS.site}`,
+    ]);
+    return {
+      'heartbeat.polling.interval': rules.intervalMs,
+      'health.polling.interval': 2 * rules.intervalMs,
+      'peers.polling.interval': rules.peerIntervalMs,
+      'tm.polling.interval': rules.snapshotIntervalMs,
+      'health.min.available.percent': rules.protection.cdnMinPercent,
+      ...(rules.groupsPerSite > 0 && Object.fromEntries(sites)),
+    };
+  }
+}

@@ -1,0 +1,207 @@
+/** The routes from which monitors get each other's statistics and history, line by line. */
+import { counters } from '../stats/delivery-service-lookup.ts';
+import {
+  BUSY,
+  flag,
+  goError,
+  inPath,
+  json,
+  lines,
+  query,
+  type RouteDescription,
+  textError,
+} from './operation.ts';
+import {
+  about,
+  boolean,
+  either,
+  type Fields,
+  integer,
+  list,
+  map,
+  named,
+  nullable,
+  number,
+  object,
+  oneOf,
+  row,
+  type Schema,
+  string,
+  timeMs,
+} from './shapes.ts';
+import { cdnPointFields } from './shared-schemas.ts';
+import { cacheFilters, statisticsOfCache } from './statistics-routes.ts';
+import { changeKind, period, subject } from './web-ui-routes.ts';
+
+const serviceCounters = named(
+  'ServiceCounters',
+  map(
+    list(
+      either(number(), string('A counter that would lose digits as a number.')),
+      `The counters ${counters.join(', ')}, and then the rates per second of the first five.`,
+    ),
+    'By delivery service.',
+  ),
+);
+
+const cacheReport = named(
+  'CacheReport',
+  row(
+    {
+      cache: string(),
+      from: string('The monitor that polled it.'),
+      polledMs: number('On the same clock as `nowMs`.'),
+      isReporting: boolean(),
+      outBytesPerSecond: number(),
+      capacityKbps: number('The speed of the fastest interface.'),
+      services: serviceCounters,
+    },
+    { monitoredKbps: number('The speed of the monitored interfaces, if it differs.') },
+  ),
+);
+
+const groupStatistics = object({
+  version: integer('Always 1.'),
+  cdn: string(),
+  monitor: string(),
+  nowMs: number("The sender's monotonic clock."),
+  caches: list(
+    either(
+      cacheReport,
+      about(
+        object({ caches: list(cacheReport), sum: serviceCounters }),
+        'The caches of one cachegroup and type without their delivery services, and the sum of those.',
+      ),
+    ),
+    'Each element is on its own line.',
+  ),
+});
+
+const changeRow = named(
+  'ChangeRow',
+  row(
+    {
+      timeMs: timeMs('The time'),
+      subject,
+      name: string(),
+      cachegroup: nullable(string()),
+      kind: changeKind,
+      reason: string(),
+      incident: string(),
+      seenBy: nullable(string()),
+    },
+    { details: list(string()) },
+  ),
+  'The members of a `Change`.',
+);
+
+const pointRow = named('CdnPointRow', row(cdnPointFields));
+
+const column = (description: string): Schema => ({ ...string(description), contentEncoding: 'base64' });
+
+const columns = (more: Fields, description: string, optional: Fields = {}): Schema =>
+  about(
+    object(
+      {
+        timeMs: timeMs('The time'),
+        kbps: column('16 bits: 1,000 times the exponent, plus three digits.'),
+        loads: column('16 bits: load averages in hundredths.'),
+        ...more,
+      },
+      optional,
+    ),
+    `${description} Each column has one little-endian number per element of the last \`names\`.`,
+  );
+
+const historyLine = object(
+  {},
+  {
+    history: integer('The version of the format, which is 1.'),
+    cdn: string(),
+    monitor: string(),
+    isComplete: boolean('False while the monitor still waits for the history of another one.'),
+    watched: list(period, 'The periods in which a monitor was watching.'),
+    states: list(
+      row({
+        subject,
+        name: string(),
+        isAvailable: boolean(),
+        sinceMs: timeMs('The start'),
+        isLonger: boolean(),
+      }),
+    ),
+    changes: list(changeRow),
+    cacheChanges: list(changeRow, 'The last changes of each cache.'),
+    omitted: list(row({ incident: string(), count: integer() }), 'How many changes an incident has lost.'),
+    points: list(pointRow),
+    weekPoints: list(pointRow),
+    names: list(string(), 'The caches of the lines `hour` and `sample` that follow.'),
+    hour: columns(
+      { upSeconds: column('16 bits.'), downSeconds: column('16 bits.'), outages: column('16 bits.') },
+      'All caches in one hour, with the peaks of traffic and load.',
+      { unknownSeconds: column('16 bits. Absent if all are 0.') },
+    ),
+    sample: columns(
+      { states: column('8 bits: 0 no verdict, 1 down, 2 available.') },
+      'All caches at one time.',
+    ),
+    end: boolean(),
+  },
+);
+
+export const transferRoutes: readonly RouteDescription[] = [
+  {
+    path: '/api/group-statistics',
+    id: 'getGroupStatistics',
+    summary: 'Delivery service counters of the caches that this monitor polls',
+    description: 'On the site port, it always has the sums of the whole site.',
+    parameters: [
+      flag('local', 'The caches of the whole group.'),
+      flag('sums', 'Sums per cachegroup and cache type.'),
+      query('relay', 'With `sums`: comma-separated cachegroups of third groups to include.'),
+    ],
+    body: json(named('GroupStatistics', groupStatistics)),
+    unavailable: [BUSY],
+    isOnSitePort: true,
+  },
+  {
+    path: '/api/group-statistics/{document}',
+    id: 'getGroupCacheStatistics',
+    summary: 'Statistics of the caches that this monitor polls',
+    description: 'On the site port, it has the caches of the whole site.',
+    parameters: [
+      inPath(
+        'document',
+        'The route under `/publish/` whose entries to send.',
+        oneOf(Object.keys(statisticsOfCache)),
+      ),
+      ...cacheFilters,
+    ],
+    body: lines(
+      map(
+        either(...Object.values(statisticsOfCache), { type: 'null' }),
+        'One cache by its name. It is null if the document leaves the cache out.',
+      ),
+    ),
+    hasEtag: true,
+    errors: { 400: goError('The document or a parameter is unknown or invalid.') },
+    unavailable: [BUSY],
+    isOnSitePort: true,
+  },
+  {
+    path: '/api/history',
+    id: 'getHistory',
+    summary: 'The whole history, for a monitor that has just started',
+    parameters: [query('after', 'Leaves out what had ended by this time, in ms since 1970.', integer())],
+    body: lines(
+      named(
+        'HistoryLine',
+        historyLine,
+        'The first line has `history`, `cdn`, `monitor` and `isComplete`. Every other line has one member, and the last has `end`.',
+      ),
+    ),
+    errors: { 400: textError('`after` is not a time.') },
+    unavailable: [BUSY],
+    isOnSitePort: true,
+  },
+];

@@ -1,0 +1,124 @@
+/** Polls caches until each has a verdict. It keeps no statistics, so it needs little memory beside a monitor. */
+
+import type { CacheName } from '../../../common/ids.ts';
+import { CacheAuthorities } from '../../config/cache-authorities.ts';
+import type { CacheState } from '../../health/cache-state.ts';
+import { CacheStates } from '../../health/cache-states.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import type { ParsedPoll, PollerName } from '../../health/parsed-poll.ts';
+import { isBandwidthStat } from '../../health/thresholds.ts';
+import { ShapeMemory } from '../../parse/shape-memory.ts';
+import type { CachePlan } from '../../pipeline/cache-plan.ts';
+import { parsePoll } from '../../pipeline/parse-poll.ts';
+import { CachePoller } from '../../poll/cache-poller.ts';
+import { GzipGuard } from '../../poll/gzip-guard.ts';
+import { type PollTarget, statTarget } from '../../poll/poll-targets.ts';
+import type { Report } from './report.ts';
+
+export interface TrialOptions {
+  readonly plan: CachePlan;
+  readonly targets: readonly PollTarget[];
+  readonly userAgent: string;
+  /** Called after each poll has been recorded in `state`. */
+  readonly onPoll: (poll: ParsedPoll, state: CacheState) => void;
+}
+
+/** Polls are spread evenly over an interval, which grows to keep this rate. */
+const MAX_POLLS_PER_SECOND: Readonly<Record<PollerName, number>> = { health: 1000, stat: 200 };
+
+/** A longer interval in Traffic Ops would only make the check slow. */
+const MAX_INTERVAL_MS = 2000;
+
+/** The second poll over a family reuses its connection, so `queryTime` is that of a running monitor. */
+const POLLS_PER_FAMILY = 2;
+
+/** Counters that are refreshed every 5 s without a timestamp need about 30 s for a precise rate. */
+const MAX_RATE_WAIT_MS = 40_000;
+
+/** Returns the time between two polls of one cache. */
+export const trialIntervalMs = (poller: PollerName, configuredMs: number, caches: number): number =>
+  Math.max(Math.min(configuredMs, MAX_INTERVAL_MS), (caches * 1000) / MAX_POLLS_PER_SECOND[poller]);
+
+/** Sends stat polls first: a violated threshold of the payload then counts in the verdict of every health poll. */
+export async function pollUntilJudged(options: TrialOptions, report: Report): Promise<CacheStates> {
+  const { plan, targets, userAgent, onPoll } = options;
+  const { health, settings, parameters } = plan;
+  const ignore = (): void => {};
+  const states = new CacheStates(ignore, ignore);
+  // `health.fall` and `health.rise` would hide the result of the latest poll.
+  const monitoredCaches = health.monitoredCaches.map(({ protection: _, ...cache }) => cache);
+  states.apply({ ...health, monitoredCaches }, Date.now());
+  const authorities = new CacheAuthorities(report.log);
+  await authorities.follow(settings.cachePollingCaFile);
+  authorities.stop();
+  const shapes = new ShapeMemory();
+  const gzip = new GzipGuard();
+
+  async function pollAll(name: PollerName, all: readonly PollTarget[], isEnough: IsEnough): Promise<void> {
+    if (all.length === 0) return;
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const pending = new Map<CacheName, number>(all.map(({ cache }) => [cache, 0]));
+    const poller = new CachePoller({
+      userAgent,
+      seed: `check ${name}`,
+      maxEarlyPolls: 0,
+      gzip,
+      secureContext: () => authorities.context,
+      onResult: (result) => {
+        const { cache, probes } = result.target;
+        const [state, polls] = [states.get(cache), pending.get(cache)];
+        if (state === undefined || polls === undefined) return;
+        try {
+          const poll = parsePoll(result, name, shapes);
+          gzip.record(result, poll.outcome.kind === 'sample');
+          states.record(poll);
+          onPoll(poll, state);
+          pending.set(cache, polls + 1);
+          if (!isEnough(state, (polls + 1) / probes.length)) return;
+          pending.delete(cache);
+          poller.pause(cache, Number.POSITIVE_INFINITY);
+          if (pending.size === 0) resolve();
+        } catch (error) {
+          reject(error);
+        }
+      },
+    });
+    const configuredMs = name === 'stat' ? parameters.statIntervalMs : parameters.healthIntervalMs;
+    poller.apply(all, {
+      accept: settings.httpPollingFormat,
+      maxBodyBytes: settings.maxBodyBytes,
+      intervalMs: trialIntervalMs(name, configuredMs, all.length),
+      keepAlive: name === 'health' && parameters.healthKeepAlive,
+    });
+    await promise.finally(() => poller.stop());
+  }
+
+  if (settings.statPolling)
+    await pollAll(
+      'stat',
+      targets.map(statTarget),
+      ({ polls }, rounds) => polls.stat.goodPolls > 0 || rounds >= 2,
+    );
+  const endMs = performance.now() + MAX_RATE_WAIT_MS;
+  await pollAll(
+    'health',
+    targets,
+    (state, rounds) => rounds >= POLLS_PER_FAMILY && (!lacksRate(state) || performance.now() > endMs),
+  );
+  return states;
+}
+
+/** @param rounds the polls so far, divided by the cache's IP families */
+type IsEnough = (state: CacheState, rounds: number) => boolean;
+
+/** Returns true if the verdict on a cache depends on its bandwidth, which is not measured precisely yet. */
+export function lacksRate({ monitored, polls: { health } }: CacheState): boolean {
+  if (!health.isAnswering || health.vitals === null || !hasBandwidthLimit(monitored)) return false;
+  const { traffic, interfaces } = health.vitals;
+  const hasRate = traffic.bytesPerSecond > 0 || traffic.isIdle(0);
+  return interfaces.length > 0 && !(hasRate && traffic.isSettled);
+}
+
+const hasBandwidthLimit = ({ computedThresholds, monitoredInterfaces }: MonitoredCache): boolean =>
+  computedThresholds.some(({ stat }) => isBandwidthStat(stat)) ||
+  monitoredInterfaces.some(({ maxBandwidth }) => maxBandwidth !== null);

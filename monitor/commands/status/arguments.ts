@@ -1,0 +1,125 @@
+import { parseArgs } from 'node:util';
+import { messageOf } from '../../../common/log.ts';
+import type { Program } from '../../../common/program-info.ts';
+import { standardUrl, withoutCredentials } from '../../../common/url-credentials.ts';
+import { FLAGS, STATES } from './cache-rows.ts';
+import { EXIT, StatusError } from './exit-codes.ts';
+
+export interface StatusOptions {
+  /** Null asks for the whole CDN. */
+  readonly cache: string | null;
+  /** Null means the monitor on this machine. */
+  readonly url: URL | null;
+  readonly opsCfg: string | null;
+  readonly caFile: string | null;
+  readonly cachegroups: readonly string[];
+  /** States and flags to list. Empty means every cache that is not simply available. */
+  readonly states: readonly string[];
+  readonly isJson: boolean;
+  readonly timeoutMs: number;
+}
+
+const DEFAULT_SECONDS = 10;
+const MAX_SECONDS = 3600;
+
+/** The command name and help text. */
+export const STATUS: Program = {
+  command: 'traffic-monitor',
+  module: 'monitor/main',
+  help: (command) => `usage: ${command} status [CACHE] [options]
+
+Asks a running monitor what is down, since when and why. With CACHE, shows that cache and how close it is to each
+of its thresholds.
+
+  --url URL            the monitor, e.g. http://tm-1.example.net; default: the one on this machine or in this pod
+  --opsCfg FILE        find the port of the local monitor in this traffic_ops.cfg
+  --ca FILE            trust only these certificate authorities (PEM) for HTTPS
+  --cachegroup NAMES   only these cachegroups, separated by commas
+  --state NAMES        list caches in these states: ${STATES.join(', ')}
+                       or with these flags: ${FLAGS.join(', ')}
+  --all                list all caches
+  --json               print JSON
+  --timeout SECONDS    time limit for the whole command, default ${DEFAULT_SECONDS}
+  --help, -h           show this text
+  --version            show the version
+
+Exit status: 0 no cache shown is down, 1 one is down (out of service does not count), 2 wrong arguments or an
+unknown name, 3 no usable answer from the monitor, 4 the monitor is not ready. See docs/status.md.`,
+};
+
+const usageError = (problem: string): StatusError => new StatusError(EXIT.usage, `${problem}; see --help`);
+
+/** Parses the arguments after `status`. @throws {StatusError} naming the argument and what it must be */
+export function parseStatusArguments(args: readonly string[]): StatusOptions {
+  const { values, positionals } = split(args);
+  const [cache = null, extra] = positionals;
+  if (extra !== undefined || cache === '') throw usageError('name one cache, or none for the whole CDN');
+  const states = listOf(values.state).map((state) => state.toLowerCase());
+  const known: readonly string[] = [...STATES, ...FLAGS];
+  const unknown = states.find((state) => !known.includes(state));
+  if (unknown !== undefined) throw usageError(`--state is "${unknown}": must be one of ${known.join(', ')}`);
+  if (values.all && states.length > 0) throw usageError('use either --all or --state');
+  if (values.url !== undefined && values.opsCfg !== undefined)
+    throw usageError('use either --url or --opsCfg');
+  if (cache !== null && (values.all || values.state || values.cachegroup))
+    throw usageError(
+      '--all, --state and --cachegroup filter the list, so they do not work with the name of a cache',
+    );
+  const seconds = Number(values.timeout ?? DEFAULT_SECONDS);
+  if (!(seconds > 0 && seconds <= MAX_SECONDS))
+    throw usageError(
+      `--timeout is "${values.timeout}": must be a number of seconds above 0, at most ${MAX_SECONDS}`,
+    );
+  return {
+    cache,
+    url: values.url === undefined ? null : urlOf(values.url),
+    opsCfg: values.opsCfg ?? null,
+    caFile: values.ca ?? null,
+    cachegroups: listOf(values.cachegroup),
+    states: values.all ? STATES : states,
+    isJson: values.json ?? false,
+    timeoutMs: Math.ceil(seconds * 1000),
+  };
+}
+
+function split(args: readonly string[]) {
+  const [text, list, flag] = [
+    { type: 'string' },
+    { type: 'string', multiple: true },
+    { type: 'boolean' },
+  ] as const;
+  try {
+    return parseArgs({
+      // The monitor itself takes this option with one dash too.
+      args: args.map((arg) => arg.replace(/^-opsCfg\b/, '--opsCfg')),
+      allowPositionals: true,
+      options: {
+        url: text,
+        opsCfg: text,
+        ca: text,
+        timeout: text,
+        cachegroup: list,
+        state: list,
+        all: flag,
+        json: flag,
+      },
+    });
+  } catch (error) {
+    // The sentences after the first give advice for other programs.
+    throw usageError(messageOf(error).split(/\.\s/, 1).join());
+  }
+}
+
+const listOf = (lists: readonly string[] = []): readonly string[] =>
+  lists.flatMap((list) => list.split(',').map((name) => name.trim())).filter(Boolean);
+
+/** `HOST:PORT` means HTTP. A path is the prefix of the routes, as behind an Ingress. */
+function urlOf(value: string): URL {
+  const whole = value.includes('://') ? value : `http://${value}`;
+  const url = URL.parse(standardUrl(whole));
+  if (url === null || !/^https?:$/.test(url.protocol))
+    throw usageError(`--url is "${withoutCredentials(whole)}": must be an http or https URL`);
+  if (!url.pathname.endsWith('/')) url.pathname += '/';
+  [url.search, url.hash] = ['', ''];
+  return url;
+}

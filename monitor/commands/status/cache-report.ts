@@ -1,0 +1,153 @@
+/** Collects what `status CACHE` shows. `--json` prints the report, so its members are public. */
+import type { Availability } from '../../history/availability.ts';
+import type {
+  CacheDetail,
+  CacheTableDocument,
+  Change,
+  HistoryPoll,
+  Limit,
+  MonitorGroups,
+  MonitorVerdict,
+} from '../../ui/types.ts';
+import { type CacheStatus, type FamilyFailures, readCaches } from './cache-rows.ts';
+import { type MonitorStatus, readMonitor, readTable } from './cdn-report.ts';
+import { EXIT, StatusError } from './exit-codes.ts';
+import type { MonitorClient } from './monitor-client.ts';
+import { suggest } from './suggestions.ts';
+
+const MAX_POLLS = 10;
+const MAX_CHANGES = 10;
+
+export interface CacheReport {
+  readonly monitor: MonitorStatus;
+  readonly cache: CacheStatus & Pick<CacheDetail, 'fqdn' | 'profile' | 'hasIpv4' | 'hasIpv6'>;
+  /** The monitor that has measured `limits` and `polls`, or null if no monitor that polls the cache was reached. */
+  readonly measuredBy: string | null;
+  readonly limits: readonly Limit[];
+  /** `from` is the monitor or group that has reported the verdict, or null if it is the monitor's own. */
+  readonly verdicts: readonly (MonitorVerdict & { readonly from: string | null })[];
+  /** Newest first, like `changes`. */
+  readonly polls: readonly HistoryPoll[];
+  readonly changes: readonly Pick<Change, 'timeMs' | 'kind' | 'reason'>[];
+  /** Null if the monitor keeps none. */
+  readonly availability: Readonly<Record<'day' | 'week', Availability>> | null;
+  /** The parts of the report that are missing, and why. */
+  readonly notes: readonly string[];
+}
+
+interface Detail extends CacheDetail {
+  /** Earlier releases lack it. */
+  readonly familyFailures?: FamilyFailures;
+}
+
+/** @throws {StatusError} if the monitor does not answer, or the cache does not exist */
+export async function readCacheReport(client: MonitorClient, given: string): Promise<CacheReport> {
+  const { monitor, groups } = await readMonitor(client);
+  const { row, table } = await findCache(client, given, monitor);
+  const name = encodeURIComponent(row.name);
+  const notes: string[] = [];
+  const missing = (what: string) => (error: Error) => void notes.push(`no ${what}: ${error.message}`);
+  const [detail, history, log] = await Promise.all([
+    client.read<Detail>(`api/cache?name=${name}`, 'isPolledHere'),
+    client
+      .read<{ polls: HistoryPoll[]; availability?: CacheReport['availability'] }>(
+        `api/cache-history?cache=${name}`,
+        'polls',
+      )
+      .catch(missing('polls')),
+    client
+      .read<{ changes: Change[] }>(`api/changes?only=all&limit=${MAX_CHANGES}&cache=${name}`, 'changes')
+      .catch(missing('changes')),
+  ]);
+  const { fqdn, profile, hasIpv4, hasIpv6, isPolledHere, polledBy, pollerError } = detail;
+  const isPolledElsewhere =
+    !isPolledHere && groups.mode === 'distributed' && /^(REPORTED|ADMIN_DOWN)$/i.test(row.status);
+  const problem = pollerError || (isPolledElsewhere && polledBy === undefined && OLDER_MONITOR);
+  if (problem) notes.push(withAdvice(problem, monitor.name, detail, groups));
+  const measuredBy = isPolledHere ? monitor.name : pollerError ? null : (polledBy?.monitor ?? null);
+  const cache = readCaches(table, detail.familyFailures).find((one) => one.name === row.name) ?? row;
+  return {
+    monitor,
+    cache: { ...cache, fqdn, profile, hasIpv4, hasIpv6 },
+    measuredBy,
+    limits: detail.limits ?? detail.thresholds.map(withoutValue),
+    verdicts: verdictsOf(monitor.name, detail),
+    polls: measuredBy === null ? [] : (history?.polls.slice(-MAX_POLLS).reverse() ?? []),
+    changes: log?.changes.map(({ timeMs, kind, reason }) => ({ timeMs, kind, reason })) ?? [],
+    availability: history?.availability ?? null,
+    notes,
+  };
+}
+
+const OLDER_MONITOR = 'this release of the monitor has values and polls only for the caches that it polls';
+
+/** Adds the monitors that may poll the cache to a problem. The monitor that was asked is never one of them. */
+function withAdvice(
+  problem: string,
+  asked: string,
+  { cachegroup, own, polledBy }: Detail,
+  { groups }: MonitorGroups,
+): string {
+  const owners = groups.filter(({ cachegroups }) => cachegroups.includes(cachegroup));
+  const members = owners
+    .flatMap(({ site, members }) => (site ? [] : members.map(({ name }) => name)))
+    .filter((name) => name !== asked);
+  const poller = polledBy?.monitor ?? members.find((name) => name === own?.from);
+  const sites = owners.flatMap(({ site, name }) => (site ? [`a monitor of site ${name}`] : []));
+  const others = poller !== undefined && poller !== asked ? [poller] : [...members, ...sites];
+  if (others.length === 0) return problem;
+  return `${problem}; run this command on ${others.join(' or ')}${others.length > 1 ? ', whichever polls the cache' : ''}`;
+}
+
+/** Letter case counts only if it tells two caches apart. */
+async function findCache(
+  client: MonitorClient,
+  given: string,
+  { name, cdn, notReady }: MonitorStatus,
+): Promise<{ row: CacheStatus; table: CacheTableDocument }> {
+  const table = await client.read<CacheTableDocument>(`api/caches?name=${encodeURIComponent(given)}`, 'rows');
+  const rows = readCaches(table);
+  const found =
+    rows.find((row) => row.name === given) ??
+    rows.find((row) => row.name.toLowerCase() === given.toLowerCase());
+  if (found !== undefined) return { row: found, table };
+  const names = (await readTable(client)).map((row) => row.name);
+  if (names.length === 0 && notReady !== null)
+    throw new StatusError(
+      EXIT.notReady,
+      `monitor ${name} is not ready, and knows no caches yet: ${notReady}`,
+    );
+  const advice = suggest(
+    given,
+    names,
+    '--all lists the caches, and a new one needs a snapshot in Traffic Ops, or a line in the CDN file',
+  );
+  throw new StatusError(EXIT.usage, `CDN ${cdn} has no cache "${given}"; ${advice}`);
+}
+
+/** Lists each monitor once. What the poller says itself takes precedence over what its peers have heard from it. */
+function verdictsOf(name: string, { own, peers = [], pollerVerdicts = [] }: Detail): CacheReport['verdicts'] {
+  const all = [
+    {
+      name,
+      isAvailable: own?.isAvailable ?? null,
+      ipv4Available: own?.ipv4Available ?? null,
+      ipv6Available: own?.ipv6Available ?? null,
+      reason: own?.reason ?? 'no verdict',
+      from: own?.from ?? null,
+    },
+    ...[...pollerVerdicts, ...peers].map((other) => ({ ...other, from: null })),
+  ];
+  return all.filter((one, index) => all.findIndex((other) => other.name === one.name) === index);
+}
+
+const withoutValue = ({ stat, comparator, value }: CacheDetail['thresholds'][number]): Limit => ({
+  kind: 'threshold',
+  name: stat,
+  comparator: comparator as Limit['comparator'],
+  limit: value,
+  value: null,
+  margin: null,
+  result: 'unknown',
+  note: 'this release of the monitor does not serve the value',
+});

@@ -1,0 +1,115 @@
+/** Collects what `status` shows without a cache. `--json` prints the report, so its members are public. */
+import type { Routers } from '../../history/router-activity.ts';
+import type { CacheTableDocument, MonitorGroups, Overview } from '../../ui/types.ts';
+import type { StatusOptions } from './arguments.ts';
+import { type CacheStatus, FLAGS, type Flag, readCaches, STATES, type State } from './cache-rows.ts';
+import { EXIT, StatusError } from './exit-codes.ts';
+import type { MonitorClient } from './monitor-client.ts';
+import { suggest } from './suggestions.ts';
+
+/** The monitor that answers. */
+export interface MonitorStatus {
+  readonly name: string;
+  readonly cdn: string;
+  readonly url: string;
+  /** The time on its clock, in ms since the epoch. */
+  readonly nowMs: number;
+  /** The reason why routers get no states from it, or null if they do. */
+  readonly notReady: string | null;
+  /** Problems that may make its answers outdated. */
+  readonly warnings: readonly string[];
+  /** Null for earlier releases. */
+  readonly routers: Routers | null;
+}
+
+export interface CdnReport {
+  readonly monitor: MonitorStatus;
+  /** Counts the selected cachegroups, including the caches that are not listed. */
+  readonly counts: Readonly<Record<'all' | State | Flag, number>>;
+  readonly caches: readonly CacheStatus[];
+}
+
+/** Reads the state of the monitor itself, and its view of the other monitors. */
+export async function readMonitor(
+  client: MonitorClient,
+): Promise<{ monitor: MonitorStatus; groups: MonitorGroups }> {
+  const overview = await client.read<Overview>('api/overview', 'closedBecause');
+  const groups = await client.read<MonitorGroups>('api/monitor-groups?brief', 'groups');
+  const { monitor: name, cdn, nowMs, closedBecause, quorumProblem, trafficOpsError, snapshot } = overview;
+  const notReady = closedBecause ?? quorumProblem ?? null;
+  const silent = groups.groups.filter(({ reachable }) => !reachable).map((group) => group.name);
+  const warnings = [
+    ...(trafficOpsError
+      ? [
+          `${overview.cdnFile ? '' : 'Traffic Ops: '}${trafficOpsError}${snapshot === null ? '' : '; the last good snapshot stays in force'}`,
+        ]
+      : []),
+    ...(overview.failedPolls
+      ? [
+          `all polls of ${name} fail: ${overview.failedPolls}; either these caches are all down, or it cannot reach them`,
+        ]
+      : []),
+    ...(silent.length > 0 ? [`these monitor groups do not answer: ${silent.join(', ')}`] : []),
+  ];
+  return {
+    monitor: {
+      name,
+      cdn,
+      url: client.shownUrl,
+      nowMs,
+      notReady,
+      warnings,
+      routers: overview.routers ?? null,
+    },
+    groups,
+  };
+}
+
+/** Reads the table of caches. Earlier releases ignore the query. */
+export const readTable = async (client: MonitorClient, query = ''): Promise<readonly CacheStatus[]> =>
+  readCaches(await client.read<CacheTableDocument>(`api/caches${query}`, 'rows'));
+
+/** @throws {StatusError} if the monitor does not answer, or a cachegroup does not exist */
+export async function readCdnReport(
+  client: MonitorClient,
+  { cachegroups, states }: Pick<StatusOptions, 'cachegroups' | 'states'>,
+): Promise<CdnReport> {
+  const { monitor } = await readMonitor(client);
+  // A filter gets a current table. The shared one may be seconds older than the monitor's readiness.
+  const all = await readTable(client, '?state=available,down,unknown');
+  const counted =
+    all.length === 0 && monitor.notReady !== null ? all : inCachegroups(all, cachegroups, monitor);
+  const labelsOf = ({ state, flags }: CacheStatus): readonly string[] => [state, ...flags];
+  const counts = Object.fromEntries(
+    [...STATES, ...FLAGS].map((label) => [
+      label,
+      counted.filter((cache) => labelsOf(cache).includes(label)).length,
+    ]),
+  ) as Record<State | Flag, number>;
+  const listed = counted.filter((cache) =>
+    labelsOf(cache).some((label) => (states.length === 0 ? label !== 'available' : states.includes(label))),
+  );
+  const sorted = listed.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state));
+  return {
+    monitor,
+    counts: { all: counted.length, ...counts },
+    caches: sorted,
+  };
+}
+
+function inCachegroups(
+  caches: readonly CacheStatus[],
+  names: readonly string[],
+  { cdn }: MonitorStatus,
+): readonly CacheStatus[] {
+  if (names.length === 0) return caches;
+  const known = [...new Set(caches.map(({ cachegroup }) => cachegroup))];
+  const missing = names.find((name) => !known.some((one) => one.toLowerCase() === name.toLowerCase()));
+  if (missing !== undefined)
+    throw new StatusError(
+      EXIT.usage,
+      `CDN ${cdn} has no caches in a cachegroup "${missing}"; ${suggest(missing, known, '--all lists the caches with their cachegroups')}`,
+    );
+  const wanted = new Set(names.map((name) => name.toLowerCase()));
+  return caches.filter(({ cachegroup }) => wanted.has(cachegroup.toLowerCase()));
+}

@@ -1,5 +1,0 @@
-import { seed } from '../../../common/testing/full-run.ts';
-import { KINDS } from '../testing/random-cdn.ts';
-import { SAMPLE, seedsFrom, testSeeds } from '../testing/seed-tests.ts';
-
-for (const kind of KINDS) testSeeds(kind, seedsFrom(seed, SAMPLE[kind]));

@@ -1,0 +1,91 @@
+import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { stableHash } from '../../../common/strings.ts';
+import { monotonicNow } from '../../../common/time.ts';
+import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
+import { DeadlineError } from '../../poll/fetch-failure.ts';
+import type { Links, Member } from '../links/links.ts';
+import { isUnknownRoute } from '../links/monitor-client.ts';
+import { type RemotePollResult, readRemotePollResult, secondOpinionPath } from './opinion-format.ts';
+
+export interface OpinionClientOptions {
+  readonly links: Links;
+  readonly snapshots?: OtherSnapshots;
+  /** Returns true if a monitor sends no reports. */
+  readonly isOlder: (member: MonitorName) => boolean;
+}
+
+/** Go monitors and the first release lack it. */
+const ROUTE = '/api/second-opinion';
+
+/** A monitor that was late is asked last for this long. */
+const LATE_MS = 60_000;
+
+const MAX_BYTES = 65_536;
+
+/** The time for the request, beyond the poll that it causes. */
+const REQUEST_MS = 2000;
+
+/** Asks older monitors of other groups to poll a cache. */
+export class OpinionClient {
+  readonly #options: OpinionClientOptions;
+  readonly #lateMs = new Map<MonitorName, number>();
+
+  constructor(options: OpinionClientOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the groups that have a member to ask. */
+  groups(): readonly GroupName[] {
+    return this.#options.links.all.flatMap(({ group, kind }) =>
+      kind === 'group' && this.#membersOf(group).length > 0 ? group : [],
+    );
+  }
+
+  /** Tries the members of a group until one answers. Resolves to null if none does. */
+  async ask(
+    group: GroupName,
+    cache: CacheName,
+    family: Family,
+    timeoutMs: number,
+  ): Promise<RemotePollResult | null> {
+    const { client, missing } = this.#options.links;
+    const knowsAddress = ({ name }: Member): boolean =>
+      this.#options.snapshots?.namesOf(name)?.(cache) !== null;
+    const members = this.#membersOf(group).filter(knowsAddress);
+    // The same member comes first for a cache each time, because it measures bandwidth from one poll to the next.
+    const first = stableHash(cache) % Math.max(1, members.length);
+    const endMs = monotonicNow() + timeoutMs + REQUEST_MS;
+    const isLate = ({ name }: Member): number =>
+      Number(monotonicNow() - (this.#lateMs.get(name) ?? Number.NEGATIVE_INFINITY) < LATE_MS);
+    const inTurn = [...members.slice(first), ...members.slice(0, first)].sort(
+      (a, b) => isLate(a) - isLate(b),
+    );
+    for (const { name, url } of inTurn) {
+      try {
+        const limits = { timeoutMs: endMs - monotonicNow(), maxBytes: MAX_BYTES };
+        return readRemotePollResult(
+          await client.text(url + secondOpinionPath(cache, family, timeoutMs), limits),
+        );
+      } catch (error) {
+        if (error instanceof DeadlineError) {
+          this.#lateMs.set(name, monotonicNow());
+          break;
+        }
+        if (isUnknownRoute(error)) missing.add(url, ROUTE);
+      }
+    }
+    return null;
+  }
+
+  #membersOf(group: GroupName): readonly Member[] {
+    const { links, isOlder } = this.#options;
+    const link = links.all.find(({ name }) => name === group);
+    return (
+      link?.members.filter(
+        ({ name, url }) =>
+          isOlder(name) && link.rotation.isAnswering(name) && !links.missing.isPaused(url, ROUTE),
+      ) ?? []
+    );
+  }
+}

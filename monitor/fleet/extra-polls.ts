@@ -1,0 +1,283 @@
+import type { CacheName } from '../../common/ids.ts';
+import { hasMoved } from '../../common/snapshot/cache-identity.ts';
+import { usesNetwork } from '../../common/snapshot/cache-probes.ts';
+import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import { monotonicNow, systemTimers } from '../../common/time.ts';
+import { oneStep } from '../../common/work.ts';
+import type { MonitorSettings } from '../config/settings.ts';
+import { LocalPolls, type PollResults } from '../health/local-polls.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { reasonText } from '../health/status-text.ts';
+import { checkPoll, isGood, type PollEvaluation } from '../health/verdict.ts';
+import { ShapeMemory } from '../parse/shape-memory.ts';
+import { AnswerQueue } from '../pipeline/answer-queue.ts';
+import { parseResult, responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
+import type { ConnectionOptions } from '../poll/cache-connection.ts';
+import type { PollResult } from '../poll/cache-poller.ts';
+import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
+import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/exchange.ts';
+import { isNetworkFailure } from '../poll/fetch-failure.ts';
+import type { GzipGuard } from '../poll/gzip-guard.ts';
+import type { PathTime } from '../poll/path-time.ts';
+import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
+import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
+import type { RemotePollResult } from './compat/opinion-format.ts';
+import type { ExtraPoll, ExtraPollResult } from './verdicts/probes.ts';
+
+export interface ExtraPollsOptions {
+  readonly userAgent: string;
+  readonly secureContext?: ConnectionOptions['secureContext'];
+  readonly gzip?: GzipGuard;
+  readonly stalls?: EventLoopStalls;
+  /** Returns why this monitor is cut off from the caches, or null if it is not. */
+  readonly cutOffReason: () => string | null;
+  /** Returns a cache of the snapshot, or undefined if there is none with this name. */
+  readonly cacheNamed: (cache: CacheName) => MonitoredCache | undefined;
+  /** Returns the path to a far cache. */
+  readonly pathTo?: (cache: CacheName) => PathTime | undefined;
+  /** Called with internal errors. */
+  readonly onFault: (error: unknown) => void;
+}
+
+export interface ExtraPollsConfig {
+  readonly monitoring: MonitoringConfig;
+  readonly settings: Pick<MonitorSettings, 'cachePollingProtocol' | 'httpPollingFormat' | 'maxBodyBytes'>;
+}
+
+/** More concurrent polls would delay the polls of this monitor's own caches. */
+const MAX_CONCURRENT_POLLS = 500;
+
+/** Caches beyond this number get no kept connection, to save memory and open files. */
+const MAX_KEPT_CONNECTIONS = 1000;
+
+/** Requests for a second opinion within this time after the start of a poll share its result. */
+const SHARED_MS = 100;
+
+/** The minimum timeout of a poll for a second opinion, because later requests may share it. */
+const MIN_TIMEOUT_MS = 500;
+
+/** A cache is forgotten after this time without a poll. Until then its bandwidth can be computed. */
+const KEPT_MS = 60_000;
+
+/** The results of checks stay current for this long after the next check should have ended. */
+const CURRENT_MS = 5000;
+
+interface Finished {
+  readonly evaluation: PollEvaluation;
+  readonly result: PollResult;
+  readonly endMs: number;
+}
+
+/** A cache that is polled over one IP family, for one purpose. */
+interface PolledCache {
+  /** The config from which `target` was planned. */
+  readonly config: ExtraPollsConfig;
+  readonly target: PollTarget;
+  readonly probe: Probe;
+  readonly monitored: MonitoredCache;
+  readonly polls: LocalPolls;
+  readonly connection: ProbeConnection;
+  /** The start of the last poll. */
+  polledMs: number;
+  isRunning: boolean;
+  /** The last poll, or null if it says nothing about the cache. */
+  finished: Promise<Finished | null>;
+  /** True if the running poll is retried when it has no response. */
+  retries: boolean;
+  onRetry: (() => void) | undefined;
+  /** Ends a running poll. */
+  abandon: () => void;
+}
+
+/** Polls caches outside the schedule: checks, probes, and second opinions for older monitors. */
+export class ExtraPolls {
+  /** The number of checks and second opinions so far, for metrics. */
+  total = 0;
+  readonly #options: ExtraPollsOptions;
+  readonly #polled = new Map<string, PolledCache>();
+  /** The caches that may have a check in `#polled`. */
+  #checked = new Set<CacheName>();
+  readonly #shapes = new ShapeMemory(0);
+  readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
+  readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
+  #running = 0;
+  #config: ExtraPollsConfig | null = null;
+
+  constructor(options: ExtraPollsOptions) {
+    this.#options = options;
+  }
+
+  apply(config: ExtraPollsConfig): void {
+    this.#config = config;
+  }
+
+  /** Sends a check or a probe, with the timeout of the cache's profile. */
+  send(
+    { cache, family, isProbe, isKnownDead = false, onRetry }: ExtraPoll,
+    done: (result: ExtraPollResult | null) => void,
+  ): void {
+    const entry = this.#find(isProbe ? 'probe' : 'check', cache, family);
+    if (typeof entry !== 'string' && !entry.isRunning) {
+      if (!isProbe) this.total++;
+      if (!isProbe) this.#checked.add(cache);
+      entry.onRetry = onRetry;
+      entry.retries = !isProbe && !isKnownDead;
+      this.#poll(entry, entry.target.timeoutMs);
+    }
+    const finished = typeof entry === 'string' ? Promise.resolve(null) : entry.finished;
+    finished.then((poll) => done(poll && extraPollResult(poll))).catch(this.#options.onFault);
+  }
+
+  /**
+   * Polls a cache once for a second opinion, with a timeout of `withinMs`.
+   *
+   * @returns the result, which is null if the poll was inconclusive, or the reason why the cache cannot be
+   * polled
+   */
+  poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string {
+    const entry = this.#options.cutOffReason() ?? this.#find('opinion', cache, family);
+    if (typeof entry === 'string') return entry;
+    if (!usesNetwork(entry.probe)) return `this monitor does not poll cache "${cache}" over ${family}`;
+    if (!entry.isRunning && monotonicNow() - entry.polledMs > SHARED_MS) {
+      if (this.#running >= MAX_CONCURRENT_POLLS) return 'this monitor already polls many caches for others';
+      this.total++;
+      this.#poll(entry, Math.min(entry.target.timeoutMs, Math.max(withinMs, MIN_TIMEOUT_MS)));
+    }
+    return entry.finished.then((poll) => poll && opinionOf(entry.monitored, poll));
+  }
+
+  /** Returns what the checks of a cache measure, or null unless they are current, answered, and enough for a rate. */
+  checksOf(cache: CacheName): PollResults | null {
+    if (!this.#checked.has(cache)) return null;
+    for (const family of ['ipv4', 'ipv6']) {
+      const entry = this.#polled.get(`check ${family} ${cache}`);
+      if (entry === undefined) continue;
+      const { isAnswering, goodPolls, spanMs } = entry.polls.health;
+      const isCurrent = monotonicNow() - entry.polledMs < spanMs + entry.target.timeoutMs + CURRENT_MS;
+      if (isCurrent && isAnswering && goodPolls > 1) return entry.polls;
+    }
+    return null;
+  }
+
+  stop(): void {
+    clearInterval(this.#cleaning);
+    this.#config = null;
+    for (const key of this.#polled.keys()) this.#forget(key);
+  }
+
+  /** Returns the state for polling a cache, or the reason why it cannot be polled. */
+  #find(purpose: 'check' | 'probe' | 'opinion', name: CacheName, family: Family): PolledCache | string {
+    const config = this.#config;
+    const monitored = this.#options.cacheNamed(name);
+    if (config === null || monitored === undefined) return `no cache is called "${name}"`;
+    const key = `${purpose} ${family} ${name}`;
+    const known = this.#polled.get(key);
+    // A snapshot must not cancel the checks that verdicts are waiting for.
+    if (known?.config === config || (known?.isRunning && !hasMoved(known.monitored.server, monitored.server)))
+      return known;
+    this.#forget(key);
+    const { monitoring, settings } = config;
+    const target = planTarget(monitored.server, monitoring, settings.cachePollingProtocol);
+    if (typeof target === 'string') return `cache "${name}" ${target}`;
+    const probe = target.probes.find((one) => one.family === family);
+    if (probe === undefined) return `this monitor does not poll cache "${name}" over ${family}`;
+    const { userAgent, secureContext, gzip, stalls } = this.#options;
+    const connection = connectProbe(target, probe, {
+      userAgent,
+      secureContext,
+      gzip,
+      stalls,
+      accept: settings.httpPollingFormat,
+      // An older monitor does not wait longer for its opinion.
+      path: purpose !== 'opinion' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
+      maxBodyBytes: settings.maxBodyBytes,
+      keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
+      idleMs: KEPT_MS,
+      retriesRefusals: () => entry.retries,
+      alwaysRetries: () => entry.retries,
+      onRetry: () => entry.onRetry?.(),
+    });
+    const entry: PolledCache = {
+      ...{ config, target, probe, monitored, connection, polls: new LocalPolls() },
+      polledMs: Number.NEGATIVE_INFINITY,
+      isRunning: false,
+      finished: Promise.resolve(null),
+      retries: false,
+      onRetry: undefined,
+      abandon: () => {},
+    };
+    this.#polled.set(key, entry);
+    return entry;
+  }
+
+  /** Evaluates the poll like a scheduled one. The bandwidth is known from the second poll on. */
+  #poll(entry: PolledCache, withinMs: number): void {
+    const { target, probe, connection, monitored, polls } = entry;
+    const startMs = systemTimers.now();
+    const totalStalledMs = (): number => this.#options.stalls?.totalAt(systemTimers.now()) ?? 0;
+    const stalledBeforeMs = totalStalledMs();
+    this.#running++;
+    entry.isRunning = true;
+    entry.polledMs = monotonicNow();
+    const { promise, resolve } = Promise.withResolvers<Finished | null>();
+    entry.finished = promise;
+    entry.abandon = () => resolve(null);
+    const done = (outcome: FetchOutcome): void => {
+      const stalledMs = Math.max(totalStalledMs() - stalledBeforeMs, waitedMs(outcome));
+      const durationMs = Math.max(0, systemTimers.now() - attemptStartMs(outcome, startMs) - stalledMs);
+      const end = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs, stalledMs };
+      void this.#answers.add({ target, probe, ...end, outcome }, (parsed, result) =>
+        oneStep(() => {
+          // The cache was forgotten while its answer was queued.
+          if (!entry.isRunning) return;
+          this.#running--;
+          entry.isRunning = false;
+          if (parsed.kind === 'error') connection.reconnect();
+          this.#options.gzip?.record(result, parsed.kind === 'sample');
+          const poll = toParsedPoll(result, 'health', parsed);
+          const evaluation = polls.record(monitored, poll);
+          resolve(isOwnFault(result.outcome) ? null : { evaluation, result, endMs: poll.monotonicMs });
+        }),
+      );
+    };
+    connection.fetch(done, withinMs);
+  }
+
+  #forget(key: string): void {
+    const entry = this.#polled.get(key);
+    if (entry === undefined) return;
+    this.#polled.delete(key);
+    entry.connection.close();
+    if (entry.isRunning) this.#running--;
+    entry.isRunning = false;
+    entry.abandon();
+  }
+
+  #forgetOld(): void {
+    const nowMs = monotonicNow();
+    for (const [key, { polledMs }] of this.#polled) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
+    this.#checked = new Set([...this.#polled.values()].map(({ monitored }) => monitored.name));
+  }
+}
+
+const isOwnFault = (outcome: FetchOutcome): boolean =>
+  outcome.kind === 'failure' &&
+  (outcome.failure.class === 'out_of_files' || outcome.failure.isEvicted === true);
+
+const extraPollResult = ({ evaluation, result, endMs }: Finished): ExtraPollResult => ({
+  endMs,
+  evaluation,
+  response: responseOf(result),
+  durationMs: result.durationMs,
+});
+
+function opinionOf(
+  monitored: MonitoredCache,
+  { evaluation, result: { outcome } }: Finished,
+): RemotePollResult {
+  if (outcome.kind === 'failure')
+    return { isReached: !isNetworkFailure(outcome.failure), isHealthy: false, reason: outcome.failure.text };
+  const cause = checkPoll(monitored, evaluation);
+  return { isReached: true, isHealthy: isGood(cause), reason: reasonText(cause) };
+}

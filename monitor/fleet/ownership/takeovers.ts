@@ -1,0 +1,169 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { AssignmentDocument } from '../../../common/assignment/document.ts';
+import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
+import { monitorName } from '../../../common/ids.ts';
+import { keepOnly } from '../../../common/maps.ts';
+import type { Placement } from '../../../common/sites/split.ts';
+import { OWN_SITE, type SiteSplit } from '../reports/other-sites.ts';
+import type { Knowledge } from '../reports/report-reader.ts';
+import { NEVER, type Observer } from '../verdicts/observation.ts';
+import { maxSilenceMs } from '../verdicts/timing.ts';
+import { UnreachableGroups } from './failover.ts';
+import type { Responsibility, Takeover } from './responsibility.ts';
+import { chooseStandIn, neglectedAddresses } from './stand-in.ts';
+
+/** Other sites have the names of the groups that stand for them, and this one is `OWN_SITE`. */
+export interface SitePlacements {
+  readonly others: readonly GroupName[];
+  readonly placements: ReadonlyMap<CachegroupName, Placement>;
+  /** The time without news after which a site's cachegroups are taken over. 0 disables this. */
+  readonly failoverMs: number;
+}
+
+export interface TakeoverConfig {
+  readonly assignment: AssignmentDocument;
+  /** Null or absent without the key `site`. */
+  readonly sites?: SitePlacements | null;
+  /** The time without news after which a group's cachegroups are taken over. 0 disables this. */
+  readonly groupFailoverMs: number;
+  /** The interval of health polls. */
+  readonly intervalMs: number;
+  /** The interval at which monitors poll each other. */
+  readonly peerIntervalMs: number;
+}
+
+/** What this monitor knows of the other groups now. */
+export interface GroupNews {
+  knowledge(): Knowledge;
+  /** Returns the time since the latest news of a group, which may have come through a third one. */
+  silenceMs(group: GroupName): number;
+  /** Returns true once a request to the site has ended, and the first ones to all others. */
+  hasAsked(site: GroupName): boolean;
+  /** Returns null if the site does not respond to this monitor. */
+  splitOf(site: GroupName): SiteSplit | null;
+}
+
+/** A stand-in is replaced after this many peer intervals without news, which allows for a third group in between. */
+const HEARD_INTERVALS = 4;
+
+/**
+ * Finds the cachegroups that their owner does not monitor, and chooses one group for each. Monitors that hear each
+ * other come to the same result. Where they do not, a cachegroup is polled twice.
+ */
+export class Takeovers {
+  readonly #news: GroupNews;
+  readonly #groups = new UnreachableGroups();
+  // A site that is not running yet must take nothing away, so the wait does not restart with this process.
+  readonly #sites = new UnreachableGroups({ countsEarlierSilence: true });
+  /** The time since which only other groups have had answers from some cache of each cachegroup. */
+  #neglectedMs = new Map<CachegroupName, number>();
+  /** The last time at which only checks kept such a cache in service. */
+  readonly #unpolledMs = new Map<CachegroupName, number>();
+  #current: ReadonlyMap<CachegroupName, Takeover> = new Map();
+
+  constructor(news: GroupNews) {
+    this.#news = news;
+  }
+
+  get current(): ReadonlyMap<CachegroupName, Takeover> {
+    return this.#current;
+  }
+
+  get silentGroups(): ReadonlySet<GroupName> {
+    return this.#groups.groups;
+  }
+
+  get silentSites(): ReadonlySet<GroupName> {
+    return this.#sites.groups;
+  }
+
+  /** Ends the takeovers of the cachegroups that a new plan gives to another owner. */
+  keepOnly(hasSameOwner: (cachegroup: CachegroupName) => boolean): void {
+    this.#current = new Map([...this.#current].filter(([cachegroup]) => hasSameOwner(cachegroup)));
+    keepOnly(this.#neglectedMs, { has: hasSameOwner });
+  }
+
+  /** Returns true if `current` has changed. */
+  tick(config: TakeoverConfig, responsibility: Responsibility, nowMs: number): boolean {
+    const { assignment, sites, groupFailoverMs, peerIntervalMs } = config;
+    const { knowledge, silenceMs, hasAsked } = this.#news;
+    const staffed = assignment.groups.filter(
+      ({ name, members }) => name !== assignment.group && members.length > 0,
+    );
+    this.#groups.track(staffed.flatMap(({ name, isSite }) => (isSite ? [] : name)));
+    this.#groups.tick(nowMs, groupFailoverMs, silenceMs);
+    this.#sites.track(sites?.others.filter(hasAsked) ?? []);
+    this.#sites.tick(nowMs, sites?.failoverMs ?? 0, silenceMs);
+
+    const { self, observers, caches } = knowledge();
+    const names = new Set([assignment.group, ...staffed.map(({ name }) => name)]);
+    const heardSinceMs = self.heardMs - HEARD_INTERVALS * peerIntervalMs;
+    const heard = observers
+      .heardSince(heardSinceMs)
+      .filter(({ isOlder, group }) => !isOlder && names.has(group));
+    const [before, neglectedMs] = [this.#current, this.#neglectedMs];
+    const current = new Map<CachegroupName, Takeover>();
+    this.#neglectedMs = new Map();
+    // All other caches answer their owner.
+    const notable = Map.groupBy(caches.notable, ({ cachegroup }) => cachegroup);
+    for (const cachegroup of caches.byCachegroup.keys()) {
+      const owners = responsibility.ownersOf(cachegroup);
+      const isOwner = ({ group, name }: Observer, cache: CacheName): boolean =>
+        owners.includes(group) &&
+        (group !== self.group || responsibility.isInShare(cache, monitorName(name)));
+      const neglected = neglectedAddresses(notable.get(cachegroup) ?? [], isOwner);
+      const sinceMs = neglectedMs.get(cachegroup) ?? self.heardMs;
+      if (neglected.addresses.length > 0) this.#neglectedMs.set(cachegroup, sinceMs);
+      if (neglected.lacksPoller) this.#unpolledMs.set(cachegroup, self.heardMs);
+      // Another member of the stand-in may have begun a moment earlier.
+      const wasUnpolled = (this.#unpolledMs.get(cachegroup) ?? NEVER) >= heardSinceMs;
+      // A silent site has its own failover time.
+      const isSiteSilent = owners.some(
+        (one) => sites?.others.includes(one) && silenceMs(one) > caches.silence.limitMs,
+      );
+      const isOverdue = wasUnpolled && !isSiteSilent && self.heardMs - sinceMs >= groupFailoverMs;
+      const absences = owners.map((owner) => this.#absence(owner, cachegroup));
+      let cause: Takeover['cause'] | undefined = absences.includes(undefined) ? undefined : absences[0];
+      const isAbsent = cause !== undefined;
+      if (neglected.isPathLost) cause ??= 'unreachable';
+      else if (neglected.addresses.length > 0)
+        cause ??= before.get(cachegroup)?.cause ?? (isOverdue ? 'unreported' : undefined);
+      if (cause === undefined) continue;
+      // With `group_failover_ms` 0, only another site can be absent. It has its own key.
+      const monitors = heard.filter(
+        ({ group, takesOver }) =>
+          (takesOver || (isAbsent && groupFailoverMs === 0)) &&
+          this.#absence(group, cachegroup) === undefined &&
+          (group === self.group || !owners.includes(group)),
+      );
+      const rankOf = (group: GroupName): number =>
+        owners.includes(group) ? -1 : siteRank(sites, cachegroup, group);
+      const standIn = chooseStandIn({
+        cachegroup,
+        monitors,
+        observers,
+        rankOf,
+        maxSilenceMs: maxSilenceMs(config),
+        addresses: neglected.addresses,
+        needsAnswer: !isAbsent,
+      });
+      if (standIn !== undefined) current.set(cachegroup, { standIn, cause });
+    }
+    keepOnly(this.#unpolledMs, this.#neglectedMs);
+    this.#current = current;
+    return !isDeepStrictEqual(before, current);
+  }
+
+  /** Returns why a group cannot be relied on for a cachegroup, or undefined if it can. */
+  #absence(group: GroupName, cachegroup: CachegroupName): 'silent' | 'split' | undefined {
+    if (this.silentGroups.has(group) || this.silentSites.has(group)) return 'silent';
+    return this.#news.splitOf(group)?.share?.has(cachegroup) === false ? 'split' : undefined;
+  }
+}
+
+/** Orders groups by the distance of their sites from a cachegroup. A site that is not listed comes last. */
+function siteRank(sites: TakeoverConfig['sites'], cachegroup: CachegroupName, group: GroupName): number {
+  const { homes = [], backups = [] } = sites?.placements.get(cachegroup) ?? {};
+  const site = sites?.others.includes(group) ? group : OWN_SITE;
+  return [...homes, ...backups, site].indexOf(site);
+}

@@ -1,0 +1,352 @@
+import type { AssignedGroup } from '../../../common/assignment/document.ts';
+import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
+import { type Log, LogThrottle } from '../../../common/log.ts';
+import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { monotonicNow } from '../../../common/time.ts';
+import type { AvailabilityEvent } from '../../health/events.ts';
+import { described } from '../../health/findings.ts';
+import { statusText } from '../../health/status-text.ts';
+import { reasonOf } from '../../parse/unreadable.ts';
+import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.ts';
+import { NO_ANSWER, type PeerOpinion } from '../../peers/peer-answer.ts';
+import {
+  DISTRIBUTED_PEERS,
+  type PeerContact,
+  PeerStates,
+  type PolledPeer,
+  sinceAfter,
+} from '../../peers/peer-states.ts';
+import { fetchFailure } from '../../poll/fetch-failure.ts';
+import type { OlderMonitors } from '../compat/older-monitors.ts';
+import { changeListeners, type OnNews } from '../links/change-listener.ts';
+import type { Links, Member } from '../links/links.ts';
+import { isSiteUrl, siteOfGroup } from '../links/site-names.ts';
+import { OBSERVATIONS_ROUTE, type ReportRequest } from '../reports/report-format.ts';
+import type { CdnVerdicts } from '../verdicts/cdn-verdicts.ts';
+import { NEVER, type Observation } from '../verdicts/observation.ts';
+import { PROBE_INTERVAL_MS } from '../verdicts/probes.ts';
+import { GroupPoller, type GroupResult } from './group-poller.ts';
+import { parsePeerPoll } from './parse-peer-poll.ts';
+import type { PeerPollOptions } from './peer-poller.ts';
+import { Relays } from './relays.ts';
+import { fetchReport, type ReportFailure, type ReportOutcome } from './report-client.ts';
+
+export interface GroupPeeringOptions {
+  readonly userAgent: string;
+  readonly self: MonitorName;
+  readonly links: Links;
+  readonly snapshots?: OtherSnapshots;
+  readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'reports'> & {
+    readonly older: Pick<OlderMonitors, 'receive' | 'coversCdn'>;
+  };
+  /**
+   * A developer's monitor requests the whole CDN, because the others may run in legacy mode. It does not
+   * listen for change notifications, to keep their load low.
+   */
+  readonly isDeveloperMonitor?: boolean;
+  /** The log for warnings while no running monitor answers a developer's monitor. */
+  readonly log?: Log;
+  /** Returns `EventLoopStalls.stretch`. The default is 1. */
+  readonly stretch?: () => number;
+  readonly onEvent: (event: AvailabilityEvent) => void;
+  /** Called with the caches whose state a group knows from its own polls. */
+  readonly onAnswer: (group: GroupName, caches: Iterable<CacheName>, timeMs: number) => void;
+  readonly onNews?: OnNews | undefined;
+  /** Called when `waitingReason` has changed. */
+  readonly onProgress?: () => void;
+  /** Called with internal errors. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** If a group has not responded for this long, plus two round trips, the others are asked for its news. */
+const OVERDUE_MS = 500;
+
+/** Polls members of the other groups, and keeps what each group reports. */
+export class GroupPeering {
+  readonly states: PeerStates<GroupName>;
+  readonly #options: GroupPeeringOptions;
+  readonly #poller: GroupPoller;
+  readonly #stretch: () => number;
+  /** Allows one warning per reason until a monitor answers. */
+  readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
+  /** The last answers of groups and their members, in ms since the epoch. */
+  readonly #lastAnswerMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
+  readonly #contacts = new Map<MonitorName, PeerContact>();
+  /** The members whose last request for a report has failed. */
+  readonly #failures = new Map<MonitorName, ReportFailure>();
+  readonly #relays = new Relays();
+  /** The cursor of each member's last report, and the groups that it was asked to relay. */
+  readonly #fetched = new Map<
+    MonitorName,
+    { readonly cursor: number; readonly cursorOf: string | undefined; readonly relay: readonly GroupName[] }
+  >();
+  /** The start of the first request to each group that has had no response since. */
+  readonly #askedMs = new Map<GroupName, number>();
+  /** The last request for all paths that each group, or each member of this one, has answered. */
+  readonly #pathsMs = new Map<string, number>();
+  #unpolled = new Set<GroupName>();
+  #own: AssignedGroup | null = null;
+  #timeoutMs = 0;
+  #intervalMs = 0;
+
+  constructor(options: GroupPeeringOptions) {
+    this.#options = options;
+    this.#stretch = options.stretch ?? (() => 1);
+    this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
+    this.#poller = new GroupPoller({
+      userAgent: options.userAgent,
+      links: options.links,
+      verdictsPath: `/publish/CrStates${options.isDeveloperMonitor === true ? '' : '?local'}`,
+      seed: `${options.self} groups`,
+      stretch: this.#stretch,
+      ...(options.isDeveloperMonitor === true
+        ? {}
+        : {
+            listen: changeListeners(
+              options.userAgent,
+              (url) => options.links.client.listenerFor(url),
+              options.onNews,
+            ),
+            fetchReport: (...request) => this.#fetchReport(...request).catch((error) => this.#fault(error)),
+          }),
+      onResult: (result) => {
+        try {
+          this.#record(result);
+        } catch (error) {
+          // One group's answer must not stop the polls of the others.
+          options.onFault(error);
+        }
+      },
+    });
+  }
+
+  /** Links to these groups and to the other members of this monitor's group, and polls them from now on. */
+  apply(groups: readonly AssignedGroup[], own: AssignedGroup | null, options: PeerPollOptions): void {
+    const isFirst = this.#intervalMs === 0;
+    this.#own = own;
+    this.#timeoutMs = options.timeoutMs;
+    this.#intervalMs = options.intervalMs;
+    this.states.apply(
+      groups.map(({ name }) => name),
+      2 * (options.intervalMs + options.timeoutMs),
+    );
+    const names = new Set<string>(
+      [...groups, ...(own === null ? [] : [own])].flatMap(({ name, members }) => [
+        name,
+        ...members.map((one) => one.name),
+      ]),
+    );
+    keepOnly(this.#lastAnswerMs.groups, names);
+    keepOnly(this.#lastAnswerMs.members, names);
+    keepOnly(this.#contacts, names);
+    keepOnly(this.#failures, names);
+    keepOnly(this.#fetched, names);
+    keepOnly(this.#askedMs, names);
+    this.#relays.keepOnly(names);
+    keepOnly(this.#pathsMs, names);
+    this.#options.links.apply(own === null ? groups : [...groups, own], own?.name);
+    this.#poller.apply(options);
+    const linked = this.#options.links.all.flatMap(({ group, kind }) => (kind === 'member' ? [] : group));
+    this.#unpolled = new Set(linked.filter((group) => isFirst || this.#unpolled.has(group)));
+    if (isFirst) this.pollEarly();
+  }
+
+  /** Asks these groups for their changes. It asks all if none is named, or if one needs a third to pass its news on. */
+  pollEarly(groups?: ReadonlySet<GroupName>): void {
+    if (this.#options.isDeveloperMonitor === true) return;
+    const needsRelay = groups !== undefined && this.#unheardGroups().some((one) => groups.has(one));
+    this.#poller.pollEarly(needsRelay ? undefined : groups);
+  }
+
+  /** By how much the pause between early polls exceeds the usual one. */
+  get newsDelayMs(): number {
+    return this.#poller.newsDelayMs;
+  }
+
+  /** Returns true if a monitor has been found to send no reports. */
+  isOlder(member: MonitorName): boolean {
+    const { links } = this.#options;
+    return links.missing.has(links.urlOf(member) ?? '', OBSERVATIONS_ROUTE);
+  }
+
+  /** Names the groups that have not been polled yet. One of them may be the only one that reaches a cache. */
+  waitingReason(): string | null {
+    const names = this.#unpolled.size === 0 ? null : [...this.#unpolled].join(', ');
+    return names && `some groups not asked yet: ${names}`;
+  }
+
+  /** Returns the time of a member's last answer in ms since the epoch, or null if there was none. */
+  memberLastAnswerMs(member: MonitorName): number | null {
+    return this.#lastAnswerMs.members.get(member) ?? null;
+  }
+
+  /** Returns the result of the last request to a member, if there was one. */
+  memberContact(member: MonitorName): PeerContact | undefined {
+    return this.#contacts.get(member);
+  }
+
+  lastFailure(member: MonitorName): ReportFailure | null {
+    return this.#failures.get(member) ?? null;
+  }
+
+  /** Returns the time of a group's last answer in ms since the epoch, or null if there was none. */
+  lastAnswerMs(group: GroupName): number | null {
+    return this.#lastAnswerMs.groups.get(group) ?? null;
+  }
+
+  stop(): void {
+    this.#poller.stop();
+  }
+
+  /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
+  async #fetchReport(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
+    const { name, url } = member;
+    const { verdicts, links } = this.#options;
+    const { roundTripMs } = verdicts.network;
+    const site = isSiteUrl(url) ? siteOfGroup(group) : undefined;
+    // A new connection, its TLS handshake and a lost packet cost a round trip each.
+    const timeoutMs = this.#stretch() * this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
+    const fetch = (request: Partial<ReportRequest>): Promise<ReportOutcome> =>
+      fetchReport(links.client, url, request, { cdn: verdicts.cdn, site }, timeoutMs);
+    // An older monitor logs each request, so it only ever gets this short one.
+    const test = this.#fetched.has(name) || site !== undefined ? null : await fetch({ isWhole: false });
+    if (test?.kind === 'failure') return test;
+    const relay = this.#relays.toAsk(group, this.#unheardGroups());
+    const last = this.#fetched.get(name);
+    const isWhole = !isEarly || last === undefined || relay.some((one) => !last.relay.includes(one));
+    const nowMs = monotonicNow();
+    const source = group === this.#own?.name ? name : group;
+    const hasNewRelay = relay.some((one) => !last?.relay.includes(one));
+    const wantsPaths =
+      isWhole && (hasNewRelay || nowMs - (this.#pathsMs.get(source) ?? NEVER) >= PROBE_INTERVAL_MS);
+    const wanted = { isWhole, cursor: last?.cursor ?? 0, relay, ...(isWhole && { wantsPaths }) };
+    if (!this.#askedMs.has(group)) this.#askedMs.set(group, nowMs);
+    const outcome = await fetch(verdicts.reports.request(group, wanted, last?.cursorOf));
+    if (outcome.kind === 'report') this.#relays.record(group, relay, outcome.report.reached ?? []);
+    if (outcome.kind === 'report' && wantsPaths) this.#pathsMs.set(source, nowMs);
+    if (outcome.kind === 'report')
+      this.#fetched.set(name, {
+        cursor: outcome.report.cursor,
+        cursorOf: outcome.report.site?.monitor,
+        relay,
+      });
+    else if (outcome.isUnknownRoute) {
+      // A proxy may have sent one error page, so only the test decides that a monitor is older.
+      if (this.#fetched.delete(name)) return this.#fetchReport(group, member, isEarly);
+      return { ...outcome, isUnknownRoute: false };
+    }
+    return outcome;
+  }
+
+  /** An internal error fails one poll. It must not stop the later polls of that member. */
+  #fault(error: unknown): ReportOutcome {
+    this.#options.onFault(error);
+    const failure = fetchFailure(new Error(reasonOf(error)), OBSERVATIONS_ROUTE, 'before-headers');
+    return { kind: 'failure', failure, isUnknownRoute: false };
+  }
+
+  /** Returns the groups that fail or are overdue, and this monitor's own if one of its members fails. */
+  #unheardGroups(): readonly GroupName[] {
+    const { network } = this.#options.verdicts;
+    const nowMs = monotonicNow();
+    // A monitor that is short of CPU finds every group overdue, and must not ask for more.
+    const isOverdue = (group: GroupName): boolean =>
+      this.#stretch() === 1 &&
+      nowMs - (this.#askedMs.get(group) ?? nowMs) > OVERDUE_MS + 2 * network.roundTripTo(group);
+    const failing = this.states.sorted.flatMap(({ name, error }) =>
+      error !== null || isOverdue(name) ? name : [],
+    );
+    const isFailing = ({ name }: { name: MonitorName }): boolean => this.#contacts.get(name)?.error != null;
+    return this.#own?.members.some(isFailing) === true ? [...failing, this.#own.name] : failing;
+  }
+
+  #record(result: GroupResult): void {
+    const { group, member, endMs, outcome, isGroupUnreachable } = result;
+    const { polled, known } = this.#read(result);
+    const error = polled.outcome.kind === 'error' ? polled.outcome.reason : null;
+    const unheard = this.#unheardGroups().length;
+    if (error === null) this.#askedMs.delete(group);
+    // The balancer of a dead site responds with 503 too.
+    if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(result.url))
+      this.#options.verdicts.reports.groupIsStarting(group);
+    this.#noteContact(member, error, endMs);
+    if ('isUnknownRoute' in outcome) this.#failures.set(member, outcome);
+    else this.#failures.delete(member);
+    if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
+    // One failed member does not make its group unreachable while there is another member to try. An
+    // unreadable answer does not either: the last answer of another member counts until it expires.
+    const hasOther =
+      outcome.kind === 'failure' ? !isGroupUnreachable : this.states.get(group)?.isAvailable === true;
+    const isPartial = outcome.kind === 'report' && !outcome.isWhole;
+    if (group !== this.#own?.name && (error === null ? !isPartial : !hasOther)) {
+      this.states.record(polled);
+      if (error !== null)
+        this.#logSilence(group, member, outcome.kind === 'failure' ? outcome.failure.text : error, endMs);
+      if (this.#unpolled.delete(group)) this.#options.onProgress?.();
+    }
+    // The other groups may know what this one has seen.
+    if (this.#unheardGroups().length > unheard) this.pollEarly();
+    if (error !== null || group === this.#own?.name) return;
+    if (this.#throttle.reset(group))
+      this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
+    this.#lastAnswerMs.members.set(member, endMs);
+    this.#lastAnswerMs.groups.set(group, endMs);
+    this.#options.onAnswer(group, known, endMs);
+  }
+
+  /** Passes a response on to the verdicts. Returns it as a peer's answer, with the caches whose state it knows. */
+  #read({ group, member, url, endMs, durationMs, outcome }: GroupResult): {
+    polled: PolledPeer<GroupName>;
+    known: Iterable<CacheName>;
+  } {
+    const { verdicts, isDeveloperMonitor } = this.#options;
+    const times = { endMs, monotonicMs: monotonicNow() };
+    if (outcome.kind !== 'report') {
+      const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
+      const polled = parsePeerPoll(group, shownUrl, { ...times, outcome });
+      if (polled.outcome.kind === 'error') return { polled, known: [] };
+      const { answer } = polled.outcome;
+      const { caches } = withNamesHere(answer, this.#options.snapshots?.namesOf(member) ?? null);
+      verdicts.network.groupResponded(group, times.monotonicMs - durationMs, times.monotonicMs);
+      // In legacy mode, `?local` includes what the monitor has read from its peers, and so from this one.
+      const isLegacy = isDeveloperMonitor !== true && verdicts.older.coversCdn(answer.caches);
+      verdicts.older.receive(group, isLegacy ? member : '', caches, times.monotonicMs - durationMs);
+      this.#poller.asksForRaw(member, isLegacy);
+      return { polled, known: caches.keys() };
+    }
+    const reported = verdicts.reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
+    const caches = new Map<CacheName, PeerOpinion>();
+    const opinions = new Map<Observation, PeerOpinion>();
+    const known: CacheName[] = [];
+    for (const [cache, { isKnown, best }] of reported) {
+      if (outcome.isWhole)
+        caches.set(
+          cache,
+          getOrCreate(opinions, best, () => opinionOf(best)),
+        );
+      if (isKnown) known.push(cache);
+    }
+    const answer = { ...NO_ANSWER, caches };
+    return { polled: { peer: group, ...times, outcome: { kind: 'answer', answer } }, known };
+  }
+
+  #noteContact(member: MonitorName, error: string | null, timeMs: number): void {
+    const before = this.#contacts.get(member);
+    const hasChanged = (before?.error === null) !== (error === null);
+    this.#contacts.set(member, { error, since: sinceAfter(before?.since ?? null, hasChanged, timeMs) });
+  }
+
+  #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {
+    const { isDeveloperMonitor: isDevelopers = false, log } = this.#options;
+    if (!isDevelopers || !this.#throttle.shouldLog(group, `${member} ${reason}`, nowMs)) return;
+    log?.warning(
+      `monitor ${member} does not report the caches that are not in developer_caches: ${reason}; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network`,
+    );
+  }
+}
+
+/** Returns a poll as `/publish/DistributedPeerStates` shows it. */
+function opinionOf({ result, verdict, lastPollMs }: Observation): PeerOpinion {
+  const cause = result === 'failed' ? described(`REPORTED - ${statusText(verdict)}`) : verdict.cause;
+  return { ...verdict, cause, lastPollMs };
+}

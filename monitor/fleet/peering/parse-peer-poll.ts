@@ -1,0 +1,29 @@
+import { reasonOf } from '../../parse/unreadable.ts';
+import { readPeerAnswer } from '../../peers/peer-answer.ts';
+import type { PolledPeer } from '../../peers/peer-states.ts';
+import type { FetchOutcome } from '../../poll/exchange.ts';
+
+type PeerPoll = Omit<PolledPeer<string>, 'peer' | 'outcome'> & { readonly outcome: FetchOutcome };
+
+/** Parses the poll of a peer or a group. The error texts are those of the Go monitor. */
+export function parsePeerPoll<Name extends string>(
+  peer: Name,
+  url: string,
+  { endMs, monotonicMs, outcome }: PeerPoll,
+): PolledPeer<Name> {
+  return { peer, endMs, monotonicMs, outcome: parseOutcome(`id ${peer} url ${url}`, outcome, endMs) };
+}
+
+function parseOutcome(request: string, outcome: FetchOutcome, endMs: number): PolledPeer<string>['outcome'] {
+  if (outcome.kind === 'failure') {
+    const { text, status } = outcome.failure;
+    const error = { kind: 'error', reason: `${request} fetch error: ${text}` } as const;
+    // A monitor answers 503 until it knows its caches.
+    return status === 503 ? { ...error, isStarting: true } : error;
+  }
+  try {
+    return { kind: 'answer', answer: readPeerAnswer(outcome.body, endMs) };
+  } catch (error) {
+    return { kind: 'error', reason: `${request} its answer cannot be read: ${reasonOf(error)}` };
+  }
+}

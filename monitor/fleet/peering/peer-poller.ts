@@ -1,0 +1,185 @@
+import type { MonitorName } from '../../../common/ids.ts';
+import { monitorBodies } from '../../poll/body-budget.ts';
+import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
+import type { FetchOutcome } from '../../poll/exchange.ts';
+import { PollLoop } from '../../poll/poll-loop.ts';
+import { secureUrl } from '../../poll/redirect.ts';
+import { EarlyPolls, earlySpacingMs, type Listen, MAX_SPACING_MS } from '../links/change-listener.ts';
+import type { PeerTarget } from '../links/peer-targets.ts';
+
+/** Applies to all polled monitors. A change restarts all polling. */
+export interface PeerPollOptions {
+  readonly intervalMs: number;
+  /** Covers connecting, headers and body together. */
+  readonly timeoutMs: number;
+  readonly keepAlive: boolean;
+  readonly accept: string;
+  readonly maxBodyBytes: number;
+}
+
+/** A finished poll of a peer. Its response is not parsed yet. */
+export interface PeerResult {
+  readonly target: PeerTarget;
+  /** Wall-clock time, in ms since the epoch. */
+  readonly endMs: number;
+  readonly durationMs: number;
+  readonly outcome: FetchOutcome;
+}
+
+export interface PeerPollerOptions {
+  readonly userAgent: string;
+  /** Shifts the schedule, so that two monitors poll a peer at different times. */
+  readonly seed: string;
+  readonly onResult: (result: PeerResult) => void;
+  /** If given, a peer that announces a change is polled early. */
+  readonly listen?: Listen;
+  /** Returns true if a peer's changes arrive in its reports, so that it needs fewer early polls. */
+  readonly sendsReports?: ((peer: MonitorName) => boolean) | undefined;
+}
+
+interface PolledPeer {
+  target: PeerTarget;
+  readonly connection: PeerConnection;
+  readonly early: EarlyPolls;
+  readonly listener: ReturnType<Listen> | undefined;
+  isRunning: boolean;
+  hasLastPollSucceeded: boolean;
+}
+
+/**
+ * Polls every peer once per interval. The first failure after a success is retried before it counts, so that a
+ * single failed poll never removes the verdict that keeps a cache up.
+ */
+export class PeerPoller {
+  readonly #options: PeerPollerOptions;
+  readonly #loop = new PollLoop<PeerTarget, PeerPollOptions, PolledPeer>({
+    nameOf: (target) => target.peer,
+    isSame: (a, b) => a.url === b.url,
+    open: (target, options) => this.#open(target, options),
+    close: ({ listener, early, connection }) => {
+      listener?.close();
+      early.close();
+      connection.close();
+    },
+    onTick: (polled) => this.#poll(polled),
+    scheduleOptions: () => ({ seed: this.#options.seed }),
+  });
+
+  constructor(options: PeerPollerOptions) {
+    this.#options = options;
+  }
+
+  /** Polls these peers from now on. Unchanged peers keep their connections and their slots. */
+  apply(targets: readonly PeerTarget[], options: PeerPollOptions): void {
+    this.#loop.apply(targets, options);
+  }
+
+  /** Makes the next poll of a peer use a new connection. Call it after an answer that cannot be used. */
+  reconnect(peer: MonitorName): void {
+    this.#loop.states.get(peer)?.connection.reconnect();
+  }
+
+  stop(): void {
+    this.#loop.stop();
+  }
+
+  #open(target: PeerTarget, options: PeerPollOptions): PolledPeer {
+    const connection = new PeerConnection(target.url, this.#options.userAgent, options, 2);
+    const spacingMs = (): number =>
+      Math.max(
+        earlySpacingMs(options.intervalMs, this.#loop.states.size),
+        this.#options.sendsReports?.(target.peer) ? Math.min(options.intervalMs, MAX_SPACING_MS) : 0,
+      );
+    const early = new EarlyPolls(spacingMs, () => this.#poll(polled));
+    const listener = this.#options.listen?.(target.url, () => early.request());
+    const polled: PolledPeer = {
+      target,
+      connection,
+      early,
+      listener,
+      isRunning: false,
+      hasLastPollSucceeded: false,
+    };
+    return polled;
+  }
+
+  /** Starts a poll. Returns false if the previous one is still running. */
+  #poll(polled: PolledPeer): boolean {
+    if (polled.isRunning) return false;
+    polled.isRunning = true;
+    this.#fetch(polled, polled.hasLastPollSucceeded ? 2 : 1);
+    return true;
+  }
+
+  #fetch(polled: PolledPeer, attempts: number): void {
+    const startMs = performance.now();
+    polled.connection.fetch((outcome) => {
+      if (outcome.kind === 'failure' && attempts > 1) {
+        this.#fetch(polled, attempts - 1);
+        return;
+      }
+      polled.isRunning = false;
+      polled.hasLastPollSucceeded = outcome.kind === 'answer';
+      const durationMs = performance.now() - startMs;
+      this.#options.onResult({ target: polled.target, endMs: Date.now(), durationMs, outcome });
+    });
+  }
+}
+
+/**
+ * The connection to another monitor. A monitor that serves HTTPS redirects plain HTTP to it. That redirect is
+ * followed, with certificate verification, and remembered until a request fails. No other redirect is (D53).
+ */
+export class PeerConnection {
+  readonly #options: ConnectionOptions;
+  readonly #plain: CacheConnection;
+  #secure: CacheConnection | null = null;
+  #isClosed = false;
+
+  /** @param idleIntervals the connection is reused if it was idle for at most this many intervals, or a minute */
+  constructor(url: string, userAgent: string, options: PeerPollOptions, idleIntervals: number) {
+    const { intervalMs, timeoutMs, keepAlive, accept, maxBodyBytes } = options;
+    const idleMs = Math.max(60_000, intervalMs * idleIntervals);
+    const budget = monitorBodies;
+    this.#options = { url, fqdn: '', accept, userAgent, timeoutMs, maxBodyBytes, keepAlive, idleMs, budget };
+    this.#plain = new CacheConnection(this.#options);
+  }
+
+  /** Sends one request. Calls `done` exactly once, unless the connection is closed first. */
+  fetch(done: (outcome: FetchOutcome) => void): void {
+    if (this.#secure !== null) this.#fetchSecure(this.#secure, done);
+    else {
+      this.#plain.fetch((outcome) => {
+        const location = outcome.kind === 'failure' ? outcome.location : undefined;
+        const url = secureUrl(location, this.#options.url);
+        if (url === null || this.#isClosed) done(outcome);
+        else {
+          this.#secure = new CacheConnection({ ...this.#options, url });
+          this.#fetchSecure(this.#secure, done);
+        }
+      });
+    }
+  }
+
+  /** Makes the next request use a new socket. */
+  reconnect(): void {
+    this.#plain.reconnect();
+    this.#secure?.reconnect();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#plain.close();
+    this.#secure?.close();
+  }
+
+  #fetchSecure(secure: CacheConnection, done: (outcome: FetchOutcome) => void): void {
+    secure.fetch((outcome) => {
+      if (outcome.kind === 'failure') {
+        secure.close();
+        this.#secure = null;
+      }
+      done(outcome);
+    });
+  }
+}

@@ -1,0 +1,99 @@
+import { monotonicNow } from '../../../common/time.ts';
+import { reasonOf, Unreadable } from '../../parse/unreadable.ts';
+import { badStatus, type FetchFailure, fetchFailure } from '../../poll/fetch-failure.ts';
+import { isUnknownRoute, type MonitorClient, StatusError } from '../links/monitor-client.ts';
+import { CertificateError } from '../links/site-client.ts';
+import {
+  isReport,
+  type Report,
+  type ReportRequest,
+  readReport,
+  reportPath,
+} from '../reports/report-format.ts';
+
+export type ReportOutcome =
+  /** The times are those of the request and of the response's first byte, on the monotonic clock. */
+  | {
+      readonly kind: 'report';
+      readonly report: Report;
+      readonly isWhole: boolean;
+      readonly sentMs: number;
+      readonly arrivedMs: number;
+    }
+  | ReportFailure;
+
+export interface ReportFailure {
+  readonly kind: 'failure';
+  readonly failure: FetchFailure;
+  readonly isUnknownRoute: boolean;
+  /** True if another site was reached, but one side does not accept the other's certificate. */
+  readonly isCertificate?: boolean;
+}
+
+/** A report of 100,000 caches from 20 monitors would fit. */
+const MAX_BYTES = 128 * 2 ** 20;
+
+/** A transfer that makes progress is cut off only when its observations have expired anyway. */
+const MAX_TRANSFER_MS = 60_000;
+
+/** Fetches `/api/observations`. Never rejects. `timeoutMs` limits the wait for the response, and each pause in its body. */
+export async function fetchReport(
+  client: MonitorClient,
+  monitorUrl: string,
+  request: Partial<ReportRequest>,
+  { cdn, site }: { readonly cdn: string; readonly site: string | undefined },
+  timeoutMs: number,
+): Promise<ReportOutcome> {
+  const url = new URL(reportPath(request), monitorUrl);
+  const sentMs = monotonicNow();
+  let arrivedMs = null as number | null;
+  try {
+    const text = await client.text(url.href, {
+      timeoutMs,
+      maxTransferMs: MAX_TRANSFER_MS,
+      maxBytes: MAX_BYTES,
+      // The test for the route may meet a proxy's error page, and its connection must not be used again.
+      keepAlive: request.monitor !== undefined,
+      onResponse: () => {
+        arrivedMs = monotonicNow();
+      },
+    });
+    const report = parseReport(text);
+    if (report.cdn !== cdn) throw new Error(`it monitors CDN "${report.cdn}", not "${cdn}"`);
+    if (report.site?.name !== site)
+      throw new Error(
+        `this is the URL of site "${report.site?.name}", not of "${site}"; correct it in Traffic Ops`,
+      );
+    return {
+      kind: 'report',
+      report,
+      isWhole: request.isWhole !== false,
+      sentMs,
+      arrivedMs: arrivedMs ?? sentMs,
+    };
+  } catch (error) {
+    const cause = error instanceof Error ? error : new Error(reasonOf(error));
+    const phase = arrivedMs === null ? 'before-headers' : 'body';
+    const failure =
+      error instanceof StatusError
+        ? badStatus(error.status)
+        : fetchFailure(cause, url.origin + url.pathname, phase);
+    return {
+      kind: 'failure',
+      failure,
+      isUnknownRoute: site === undefined && isUnknownRoute(error),
+      isCertificate: error instanceof CertificateError,
+    };
+  }
+}
+
+/** @throws Unreadable if the response is another kind of document, and Error if it is a malformed report */
+function parseReport(text: string): Report {
+  try {
+    const value: unknown = text.startsWith('{') ? JSON.parse(text) : null;
+    if (isReport(value)) return readReport(value);
+  } catch (error) {
+    throw new Error(`its report is malformed: ${reasonOf(error)}`);
+  }
+  throw new Unreadable('the response is no report');
+}

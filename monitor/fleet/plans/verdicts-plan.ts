@@ -1,0 +1,77 @@
+import type { CacheName } from '../../../common/ids.ts';
+import { usesNetwork } from '../../../common/snapshot/cache-probes.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { type CachePlan, missingFamily } from '../../pipeline/cache-plan.ts';
+import { type PollTarget, planTargets } from '../../poll/poll-targets.ts';
+import type { CachePolling } from '../verdicts/observed-cache.ts';
+import type { VerdictsConfig } from '../verdicts/verdicts-config.ts';
+import type { GroupPlan } from './group-plan.ts';
+
+export interface VerdictsPlan {
+  readonly config: VerdictsConfig;
+  readonly polling: ReadonlyMap<CacheName, CachePolling>;
+}
+
+/** A few ONLINE caches suffice to show that the network works. */
+const MAX_ONLINE_CACHES = 50;
+
+/** Returns what `CdnVerdicts` needs to know of a plan. */
+export function planVerdicts(
+  {
+    assignment: { document },
+    otherGroups,
+    ownership,
+    sites,
+  }: Pick<GroupPlan, 'assignment' | 'otherGroups' | 'ownership' | 'sites'>,
+  { health, monitoring, parameters, settings }: CachePlan,
+  targets: readonly PollTarget[],
+  hostFamilies: ReadonlySet<Family>,
+): VerdictsPlan {
+  // Thousands of caches are polled alike, and share one object.
+  const shared = new Map<string, CachePolling>();
+  const pollingOf = ({ timeoutMs, probes }: PollTarget): CachePolling => {
+    const families = probes.map(({ family }) => family);
+    const polling = shared.get(`${timeoutMs} ${families}`) ?? { timeoutMs, families };
+    shared.set(`${timeoutMs} ${families}`, polling);
+    return polling;
+  };
+  const online = planTargets(monitoring, settings.cachePollingProtocol, ['ONLINE']).targets;
+  const onlineCaches = online.slice(0, MAX_ONLINE_CACHES).flatMap((target) => {
+    const server = monitoring.caches.get(target.cache);
+    return server
+      ? [{ name: server.name, cachegroup: server.cachegroup, families: pollingOf(target).families }]
+      : [];
+  });
+  const isDeveloperMonitor = settings.developerCaches.length > 0;
+  const inService = health.monitoredCaches.flatMap(({ status, server }) =>
+    status === 'REPORTED' ? server.cachegroup : [],
+  );
+  // The groups of one site share its uplink.
+  const otherSites = otherGroups.filter(({ isSite }) => isSite);
+  const outside = new Set(
+    (otherSites.length > 0 ? otherSites : otherGroups).flatMap(({ cachegroups }) => cachegroups),
+  );
+  const config: VerdictsConfig = {
+    cdn: document.cdn,
+    group: document.group,
+    otherGroups: otherGroups.filter(({ members, isSite }) => members.length > 0 && !isSite).length,
+    sites: sites?.verdicts ?? null,
+    protocol: settings.healthProtocol,
+    pollingProtocol: settings.cachePollingProtocol,
+    secondOpinionMs: settings.secondOpinionMs,
+    // No cache may go unreported for longer than a takeover between sites takes.
+    groupFailoverMs: Math.min(
+      ownership.groupFailoverMs,
+      sites?.takeover.failoverMs || Number.POSITIVE_INFINITY,
+    ),
+    intervalMs: parameters.healthIntervalMs,
+    peerIntervalMs: parameters.peerIntervalMs,
+    hasStatPolls: settings.statPolling,
+    cachegroups: new Map(inService.map((one) => [one, outside.has(one)])),
+    missingFamily: missingFamily(hostFamilies),
+    unpollable: health.unpollable,
+    usesNetwork: !isDeveloperMonitor && targets.some(({ probes }) => probes.some(usesNetwork)),
+    onlineCaches,
+  };
+  return { config, polling: new Map(targets.map((target) => [target.cache, pollingOf(target)])) };
+}

@@ -1,0 +1,252 @@
+/** Writes what this monitor knows into a report. */
+
+import { cacheName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { HEALTHY } from '../../health/cause.ts';
+import { findingsOf } from '../../health/findings.ts';
+import { statusText } from '../../health/status-text.ts';
+import type { Verdict } from '../../health/verdict.ts';
+import { forBothFamilies, isOlderVerdict } from '../compat/older-monitors.ts';
+import { hasAnswerSince } from '../verdicts/deputies.ts';
+import { toRuns } from '../verdicts/layout.ts';
+import { NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
+import { type Address, isRoutine, type ObservedCache } from '../verdicts/observed-cache.ts';
+import { FORGET_MS } from '../verdicts/observers.ts';
+import {
+  type CacheRow,
+  FLAGS,
+  flagsOf,
+  type MonitorRow,
+  type ObservationRow,
+  type PathRow,
+  type Report,
+  type ReportRequest,
+  type SummaryRow,
+  type VerdictRow,
+} from './report-format.ts';
+import type { Knowledge } from './report-reader.ts';
+
+export interface ReportTimes {
+  /** The monotonic clock and the wall clock. */
+  readonly nowMs: number;
+  readonly wallMs: number;
+  /** The interval of health polls. */
+  readonly intervalMs: number;
+}
+
+/** Routine polls that differ only in their times. */
+interface Summary {
+  readonly family: Family;
+  oldest: Observation;
+  sequence: number;
+  readonly indexes: number[];
+}
+
+/** Collects the rows that one monitor asks for. */
+export class ReportWriter {
+  readonly #knowledge: Knowledge;
+  readonly #request: ReportRequest;
+  readonly #times: ReportTimes;
+  /** The groups that the reader wants to hear of. */
+  readonly #groups: ReadonlySet<string>;
+  readonly #wanted: ReadonlySet<Observer>;
+  readonly #monitors: Map<Observer, number>;
+  readonly #asked: ReadonlySet<ObservedCache | undefined>;
+  readonly #hasSummaries: boolean;
+  /** Monitors that fail alike share a row. Keyed by its JSON. */
+  readonly #verdicts = new Map<string, { readonly row: VerdictRow; readonly index: number }>();
+  readonly #verdictIndexes = new Map<Verdict, number>();
+  readonly #rows: CacheRow[] = [];
+  readonly #summaries = new Map<string, Summary>();
+  /** The paths of the caches that have news or are in doubt. */
+  readonly #paths = new Set<string>();
+  /** The paths on which a new answer shows that only single caches fail. */
+  readonly #awaitedPaths = new Set<string>();
+
+  constructor(knowledge: Knowledge, request: ReportRequest, times: ReportTimes) {
+    const { self, observers, caches } = knowledge;
+    this.#knowledge = knowledge;
+    this.#request = request;
+    this.#times = times;
+    this.#groups = new Set([self.group, ...request.relay]);
+    // Version 0.2.0 sends no layout, and expects the changes of every group.
+    const isSent = (one: Observer): boolean =>
+      request.layout === undefined || this.#groups.has(one.group) || this.#isAsking(one);
+    const others = observers.heardSince(times.nowMs - FORGET_MS).filter((one) => one !== self && isSent(one));
+    this.#wanted = new Set([self, ...others]);
+    this.#monitors = new Map([self, ...others].map((monitor, index) => [monitor, index]));
+    this.#asked = new Set(request.checks.map(([cache]) => caches.get(cacheName(cache))));
+    this.#hasSummaries = request.layout === caches.layout.hash;
+  }
+
+  write(): Pick<Report, 'timeMs' | 'cursor' | 'monitors' | 'verdicts' | 'caches' | 'layout' | 'summaries'> {
+    const { self, caches } = this.#knowledge;
+    const { isWhole, layout } = this.#request;
+    const isRelaying = [...this.#wanted].some((one) => one.group !== self.group && !this.#isAsking(one));
+    for (const cache of isWhole && isRelaying ? caches.all : caches.notable)
+      for (const address of cache.addresses) this.#add(address);
+    const summaries = [...this.#summaries.values()].map(
+      ({ family, oldest, sequence, indexes }): SummaryRow => [
+        family,
+        this.#rowOf({ ...oldest, sequence }, 0),
+        toRuns(indexes),
+      ],
+    );
+    return {
+      timeMs: this.#times.wallMs,
+      cursor: Math.floor(this.#times.nowMs),
+      monitors: this.#monitorRows(),
+      verdicts: [...this.#verdicts.values()].map(({ row }) => row),
+      caches: this.#rows,
+      ...(layout !== undefined && summaries.length > 0 ? { layout, summaries } : {}),
+    };
+  }
+
+  #isAsking({ group, name }: Observer): boolean {
+    return group === this.#request.group && name === this.#request.monitor;
+  }
+
+  #add(address: Address): void {
+    const { isWhole, cursor, site } = this.#request;
+    const { cache, observations, decision } = address;
+    const isChanged =
+      this.#asked.has(cache) ||
+      (address.changedMs >= cursor &&
+        observations.some((one) => one.changedMs >= cursor && this.#wanted.has(one.observer)));
+    if (isChanged || (isWhole && address.needsChecks)) this.#paths.add(address.path);
+    else if (this.#times.nowMs < address.deadlineMs) this.#awaitedPaths.add(address.path);
+    if (!isChanged && !isWhole) return;
+    const isEvent = isChanged && (address.eventMs >= cursor || this.#asked.has(cache));
+    const isQuiet =
+      !isEvent && observations.every(({ result, sinceMs }) => result === 'healthy' && sinceMs === null);
+    const sent: ObservationRow[] = [];
+    const isThinned =
+      !isChanged && site !== undefined && !this.#hasSummaries && observations.every(isRoutine);
+    for (const one of isThinned ? latestOfEachGroup(observations) : observations) {
+      if (!this.#wanted.has(one.observer) || isRepeatedFamily(one, address)) continue;
+      // A failure must not travel without the answers of the other monitors that poll the cache.
+      const isNews =
+        isChanged &&
+        (one.result !== 'failed' || one.changedMs >= cursor || (one.isScheduled && this.#asked.has(cache)));
+      if (this.#isAsking(one.observer)) {
+        // It may have restarted, and forgotten what it had found.
+        if (outlastsPoller(one)) sent.push(this.#rowOf(one, FLAGS.LAST_STATE));
+      } else if (isNews || (isWhole && this.#groups.has(one.observer.group))) {
+        const isForeign = !one.observer.isOlder && one.observer.group !== this.#request.group;
+        if (isQuiet && isRoutine(one) && isForeign && this.#hasSummaries) this.#summarize(address, one);
+        else sent.push(this.#rowOf(one, 0));
+      }
+    }
+    const { row, by } = decision;
+    if (isWhole && by !== null && (row === 'unknown' || (outlastsPoller(by) && !observations.includes(by))))
+      sent.push(this.#rowOf(by, FLAGS.LAST_STATE));
+    if (sent.length > 0) this.#rows.push([cache.name, address.family, sent]);
+  }
+
+  #summarize({ cache, family }: Address, one: Observation): void {
+    const roundMs = cache.addresses.length * this.#times.intervalMs + cache.timeoutMs / 4;
+    // A late poll gets a summary of its own, so that it cannot make all others look old.
+    const round = Math.max(0, Math.floor((one.observer.heardMs - one.atMs) / roundMs));
+    const key = `${this.#indexOf(one.observer)} ${this.#verdictIndexOf(one)} ${family} ${one.pollsBoth} ${perMille(one)} ${round}`;
+    const create = (): Summary => ({ family, oldest: one, sequence: one.sequence, indexes: [] });
+    const summary = getOrCreate(this.#summaries, key, create);
+    summary.indexes.push(cache.index);
+    summary.sequence = Math.min(summary.sequence, one.sequence);
+    if (one.atMs < summary.oldest.atMs) summary.oldest = one;
+  }
+
+  #rowOf(one: Observation, extraFlags: number): ObservationRow {
+    const { wallMs } = this.#times;
+    const row = [
+      this.#indexOf(one.observer),
+      this.#verdictIndexOf(one),
+      flagsOf(isOlderVerdict(one) && extraFlags === 0 ? forBothFamilies(one) : one) | extraFlags,
+      this.#ageOf(one.atMs),
+      this.#ageOrNull(one.sinceMs),
+      one.lastPollMs === null ? null : Math.round(one.lastPollMs - wallMs),
+      one.sequence - wallMs,
+    ] as const;
+    const errors = perMille(one);
+    return errors === undefined ? row : [...row, errors];
+  }
+
+  #verdictIndexOf({ verdict }: Observation): number {
+    return getOrCreate(this.#verdictIndexes, verdict, () => {
+      const row = verdictRow(verdict);
+      return getOrCreate(this.#verdicts, JSON.stringify(row), () => ({ row, index: this.#verdicts.size }))
+        .index;
+    });
+  }
+
+  /** A last state may be from a monitor that the reader has not asked about. */
+  #indexOf(monitor: Observer): number {
+    if (monitor.heardMs < this.#times.nowMs - FORGET_MS) return 0;
+    return getOrCreate(this.#monitors, monitor, () => this.#monitors.size);
+  }
+
+  #monitorRows(): MonitorRow[] {
+    const { isWhole, cursor, layout, wantsAnswers, wantsPaths = layout === undefined } = this.#request;
+    const { self, observers } = this.#knowledge;
+    for (const path of [...observers.changedPaths(cursor), ...(isWhole ? observers.failingPaths() : [])])
+      this.#paths.add(path);
+    for (const path of wantsAnswers ? self.paths.keys() : this.#awaitedPaths)
+      if (hasAnswerSince(self, path, cursor)) this.#paths.add(path);
+    return [...this.#monitors.keys()].map((monitor) => {
+      const { group, name, isOlder, isStarting, heardMs, respondedMs, takesOver, busyMs } = monitor;
+      const isAsking = this.#isAsking(monitor);
+      // A restarted monitor learns from the others which cachegroups it used to reach.
+      const hasAll = isWhole && wantsPaths && (this.#groups.has(group) || isAsking);
+      const paths = [...(hasAll ? monitor.paths.keys() : isAsking ? [] : this.#paths)].flatMap((key) =>
+        this.#pathRow(monitor, key),
+      );
+      const [heard, responded] = [this.#ageOf(heardMs), this.#ageOrNull(respondedMs)];
+      return [group, name, isOlder, isStarting, heard, responded, paths, takesOver, this.#ageOrNull(busyMs)];
+    });
+  }
+
+  #pathRow({ paths }: Observer, key: string): PathRow[] {
+    const path = paths.get(key);
+    if (path === undefined) return [];
+    return [
+      [key, this.#ageOrNull(path.answeredMs), this.#ageOrNull(path.failingMs), Math.round(path.probeMs)],
+    ];
+  }
+
+  #ageOf(ms: number): number {
+    return Math.max(0, Math.round(this.#times.nowMs - ms));
+  }
+
+  #ageOrNull(ms: number | null): number | null {
+    return ms === null || ms === NEVER ? null : this.#ageOf(ms);
+  }
+}
+
+const perMille = ({ errorShare }: Observation): number | undefined =>
+  errorShare === undefined ? undefined : Math.round(1000 * errorShare);
+
+/** An older monitor's verdict covers both IP families, and travels only with the first. */
+const isRepeatedFamily = (one: Observation, address: Address): boolean =>
+  isOlderVerdict(one) &&
+  address !==
+    address.cache.addresses.find((first) =>
+      first.observations.some(({ observer }) => observer === one.observer),
+    );
+
+const latestOfEachGroup = (all: readonly Observation[]): readonly Observation[] =>
+  all.filter(
+    (one) => !all.some(({ observer, atMs }) => observer.group === one.observer.group && atMs > one.atMs),
+  );
+
+/** Returns true for a finding that a new poller cannot repeat with its first poll. */
+function outlastsPoller({ result, verdict }: Observation): boolean {
+  if (result !== 'unhealthy') return false;
+  const { hold, needs } = findingsOf(verdict.cause);
+  return (hold ?? needs) !== undefined;
+}
+
+function verdictRow(verdict: Verdict): VerdictRow {
+  const { isAvailable, ipv4Available, ipv6Available, cause } = verdict;
+  const row = [isAvailable, ipv4Available, ipv6Available, statusText(verdict)] as const;
+  return cause === HEALTHY ? row : [...row, findingsOf(cause)];
+}

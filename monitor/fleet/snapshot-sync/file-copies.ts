@@ -1,0 +1,139 @@
+import type { CacheName } from '../../../common/ids.ts';
+import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { endpointOf, type Servers } from '../../../common/snapshot/cache-identity.ts';
+import { parseServerStatus } from '../../../common/snapshot/monitoring.ts';
+import type { FileInUse, SnapshotState } from './state-format.ts';
+
+/** Another monitor's file counts for this long after the last news of it. */
+export const COPY_EXPIRY_MS = 12_000;
+
+/** An edit gets this long to reach all monitors, before differing copies are a problem. */
+export const ROLLOUT_MS = 20_000;
+
+type Endpoints = NonNullable<SnapshotState['endpoints']>;
+
+/** Knows the copies of the CDN file that other monitors use now. They can only add drains to the own one. */
+export class FileCopies {
+  readonly #self: string;
+  #own: { readonly id: string; readonly servers: Servers; readonly drains: readonly CacheName[] } | null =
+    null;
+  /** Monitors with the same file and the same drains share an entry. */
+  readonly #others = new Map<string, Omit<FileInUse, 'ageMs'> & { readonly heardMs: number }>();
+  /** Both are keyed by ID. */
+  readonly #endpoints = new Map<string, Endpoints>();
+  readonly #moved = new Map<string, ReadonlySet<CacheName>>();
+  /** The own file's versions before its latest edits, which others may still have. Their drains have ended here. */
+  readonly #formerIds = new Set<string>();
+  #editedMs = 0;
+  #differSinceMs: number | null = null;
+
+  constructor(self: string) {
+    this.#self = self;
+  }
+
+  /** Takes the own file. The drains that it has at the start may be long over, so they are not passed on. */
+  apply(id: string, servers: Servers, nowMs: number): void {
+    const before = this.#own;
+    if (before?.id === id) return;
+    if (before !== null) this.#formerIds.add(before.id);
+    this.#editedMs = nowMs;
+    const kept = new Set(before?.drains);
+    const isNew = (name: CacheName): boolean => before !== null && !isDrained(before.servers, name);
+    const drains = [...servers.keys()].filter(
+      (name) => isDrained(servers, name) && (kept.has(name) || isNew(name)),
+    );
+    this.#own = { id, servers, drains };
+    this.#moved.clear();
+    keepOnly(this.#others, { has: (key) => this.#others.get(key)?.id !== id });
+  }
+
+  /** The caches in service here that another monitor's edit has drained, sorted. */
+  get drains(): readonly CacheName[] {
+    const isInService = (name: CacheName): boolean =>
+      ['REPORTED', 'ONLINE'].includes(parseServerStatus(this.#own?.servers.get(name)?.status ?? ''));
+    return [
+      ...new Set(
+        [...this.#others.values()].flatMap(({ id, drains }) => (this.#formerIds.has(id) ? [] : drains)),
+      ),
+    ]
+      .filter(isInService)
+      .sort();
+  }
+
+  get hasOthers(): boolean {
+    return this.#others.size > 0;
+  }
+
+  /** Returns one monitor for each other copy, once the copies have differed for `ROLLOUT_MS`. */
+  differing(nowMs: number): readonly string[] {
+    if (nowMs - (this.#differSinceMs ?? nowMs) < ROLLOUT_MS) return [];
+    const byId = new Map([...this.#others.values()].map(({ id, monitor }) => [id, monitor]));
+    return [...new Set(byId.values())].sort();
+  }
+
+  /** Returns the caches that have another address or port in a copy, or null if that is unknown. */
+  movedIn(id: string): ReadonlySet<CacheName> | null {
+    const endpoints = this.#endpoints.get(id);
+    if (endpoints === undefined) return null;
+    const differs = ([name, endpoint]: Endpoints[number]): boolean => {
+      const server = this.#own?.servers.get(name);
+      return server !== undefined && endpointOf(server) !== endpoint;
+    };
+    return getOrCreate(this.#moved, id, () => new Set(endpoints.filter(differs).map(([name]) => name)));
+  }
+
+  /** Returns the ID of a copy among these whose endpoints are still unknown. */
+  lacking(files: readonly FileInUse[]): string | undefined {
+    return files.find(({ id }) => id !== this.#own?.id && !this.#endpoints.has(id))?.id;
+  }
+
+  /** Returns the copies other than `except`, and the endpoints of the copy `wanted`. */
+  state(
+    except: string | undefined,
+    wanted: string | undefined,
+    nowMs: number,
+  ): Pick<SnapshotState, 'files' | 'endpoints'> {
+    if (this.#own === null) return {};
+    const { id, drains, servers } = this.#own;
+    const others = [...this.#others.values()].map(({ heardMs, ...one }) => ({
+      ...one,
+      ageMs: Math.round(nowMs - heardMs),
+    }));
+    return {
+      files: [{ id, drains, monitor: this.#self, ageMs: 0 }, ...others].filter((one) => one.id !== except),
+      endpoints:
+        wanted === id
+          ? [...servers].map(([name, one]) => [name, endpointOf(one)])
+          : this.#endpoints.get(wanted ?? ''),
+    };
+  }
+
+  receive(
+    { files = [], endpoints }: Pick<SnapshotState, 'files' | 'endpoints'>,
+    wanted: string | undefined,
+    sentMs: number,
+  ): void {
+    for (const { id, monitor, drains, ageMs } of files) {
+      const [key, heardMs] = [JSON.stringify([id, drains]), sentMs - ageMs];
+      const isOther = id !== this.#own?.id && monitor !== this.#self;
+      if (isOther && heardMs > (this.#others.get(key)?.heardMs ?? sentMs - COPY_EXPIRY_MS))
+        this.#others.set(key, { id, monitor, drains, heardMs });
+    }
+    if (wanted !== undefined && endpoints !== undefined) this.#endpoints.set(wanted, endpoints);
+  }
+
+  /** Forgets the copies of monitors that are gone. */
+  expire(nowMs: number): void {
+    for (const [key, { heardMs }] of this.#others)
+      if (nowMs - heardMs > COPY_EXPIRY_MS) this.#others.delete(key);
+    const ids = new Set([...this.#others.values()].map(({ id }) => id));
+    keepOnly(this.#endpoints, ids);
+    keepOnly(this.#moved, ids);
+    for (const id of this.#formerIds)
+      if (!ids.has(id) && nowMs - this.#editedMs > ROLLOUT_MS) this.#formerIds.delete(id);
+    this.#differSinceMs = this.hasOthers ? (this.#differSinceMs ?? nowMs) : null;
+  }
+}
+
+const isDrained = (servers: Servers, name: CacheName): boolean =>
+  parseServerStatus(servers.get(name)?.status ?? '') === 'ADMIN_DOWN';

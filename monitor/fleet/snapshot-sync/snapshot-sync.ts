@@ -1,0 +1,330 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { CacheName } from '../../../common/ids.ts';
+import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import { isAhead } from '../../../common/snapshot/cr-config.ts';
+import { dateOfId, snapshotId } from '../../../common/snapshot/guards/snapshot-id.ts';
+import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
+import { monotonicClock as clock } from '../../../common/time.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
+import { type NameHere, type OtherSnapshots, withOtherStatuses } from '../../peers/other-snapshots.ts';
+import { counted, someNames } from '../../pipeline/cache-plan.ts';
+import type { Plan } from '../../plan.ts';
+import type { Links } from '../links/links.ts';
+import { type Contact, Contacts, PAUSES_MS } from './contacts.ts';
+import { FileCopies } from './file-copies.ts';
+import { FollowedCaches } from './followed-caches.ts';
+import { Moves, type MovesOptions } from './moves.ts';
+import { SharedTrial } from './shared-trial.ts';
+import type { ChangedCaches, SnapshotState, StateRequest } from './state-format.ts';
+import type { TrySample } from './trial-polls.ts';
+
+const TICK_MS = 250;
+
+/** News passes through a few monitors within this time. */
+const NEWS_MS = 3000;
+
+/** Traffic Ops gets this long to send a snapshot that another monitor serves. Then that monitor sends its caches. */
+const fetchMs = (caches: number): number => Math.min(2000 + caches, 15_000);
+
+/** Other monitors get this long to apply a snapshot with moved or renamed caches, before routers get it from this one. */
+const FOLLOW_MS = 5000;
+
+const MAX_REMEMBERED_NEWS = 1000;
+
+export interface SnapshotSyncOptions extends Pick<MovesOptions, 'states' | 'pollSoon' | 'stretch'> {
+  /** As `monitor` in `SnapshotState`. */
+  readonly self: string;
+  readonly isDistributed: boolean;
+  readonly links: Links;
+  readonly log: Log;
+  readonly trySample: TrySample;
+  readonly awaitsAssignment: () => boolean;
+  /** Returns the date of a newer snapshot that a report has named. Older sites show theirs in no other way. */
+  readonly reportedDateMs: () => number | undefined;
+  /** Asks Traffic Ops early. */
+  readonly fetchSnapshot: () => void;
+  /** Called when `follow` has another result. */
+  readonly onChange: () => void;
+  /** Called when the results from old addresses and ports have stopped counting. */
+  readonly onMoved: () => void;
+  /** Called when `waitingReason` may have changed. */
+  readonly onProgress: () => void;
+  readonly onFault: (error: unknown) => void;
+}
+
+/** Connects the parts of this folder, which keep the monitors of a CDN on one snapshot. See docs/snapshots.md. */
+export class SnapshotSync implements OtherSnapshots {
+  id = '';
+  readonly trial: SharedTrial;
+  readonly moves: Moves;
+  readonly #options: SnapshotSyncOptions;
+  readonly #contacts: Contacts;
+  readonly #caches = new FollowedCaches();
+  readonly #throttle = new LogThrottle();
+  readonly #seenNews = new Set<string>();
+  /** Null without a CDN file. */
+  #files: FileCopies | null = null;
+  #drains: readonly CacheName[] = [];
+  #cdn = '';
+  #fetchMs = 0;
+  #ownNews = '';
+  #hurriesUntilMs = 0;
+  /** The time since which another monitor serves newer caches, and whether a request for them is running. */
+  #behindSinceMs: number | null = null;
+  #isFetchingCaches = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: SnapshotSyncOptions) {
+    this.#options = options;
+    this.#contacts = new Contacts({
+      ...options,
+      pauseMs: (contact) => this.#pauseMs(contact),
+      request: (contact) => this.#request(contact),
+      onResult: (state, request, sentMs) => {
+        if (request.since !== undefined) this.#isFetchingCaches = false;
+        if (state !== null) this.#receive(state, request, sentMs);
+        this.#reviewLag(clock.now());
+        options.onProgress();
+      },
+    });
+    this.trial = new SharedTrial({
+      ...options,
+      clock,
+      isPolledHere: (cache) => isPolledLocally(options.states.get(cache) ?? { phase: 'unreported' }),
+      contacts: () => (options.awaitsAssignment() ? null : this.#contacts.current),
+      onWait: () => this.#hurry(),
+      onOvertaken: (id) => this.#fetchOnce(`overtaken by ${id}`),
+    });
+    this.moves = new Moves({
+      ...options,
+      awaitsOthers: (waitedMs) => this.#contacts.current.some((one) => this.#isAwaited(one, waitedMs)),
+      onEnd: options.onMoved,
+    });
+  }
+
+  /** Returns this monitor's snapshot with the newer caches or the drains of other monitors. */
+  follow(snapshot: Snapshot): Snapshot {
+    const { isFromFile, caches } = snapshot.monitoring;
+    this.#files = isFromFile ? (this.#files ?? new FileCopies(this.#options.self)) : null;
+    this.#files?.apply(snapshotId(snapshot), caches, clock.now());
+    this.#drains = this.#wantedDrains;
+    const statuses = new Map(this.#drains.map((name) => [name, 'ADMIN_DOWN']));
+    return withOtherStatuses(this.#caches.follow(snapshot), statuses);
+  }
+
+  /** Call it before a plan changes any cache. Returns the new names of the caches that it renames. */
+  applying({
+    snapshot,
+    caches: { monitoring, parameters },
+    targets,
+  }: Plan): ReadonlyMap<CacheName, CacheName> {
+    const changes = this.#caches.apply(snapshot, monitoring);
+    this.#fetchMs = fetchMs(monitoring.caches.size);
+    this.#cdn = snapshot.crConfig.stats.CDN_name ?? '';
+    this.id = this.#files === null ? String(this.#caches.date) : snapshotId(snapshot);
+    // Each of two IP families needs a turn and a timeout, and the news may pass through a third group.
+    const limitMs = (): number => {
+      const timeoutMs = targets.reduce((most, one) => Math.max(most, one.timeoutMs), 0);
+      return FOLLOW_MS + 2 * (parameters.healthIntervalMs + timeoutMs) + parameters.peerIntervalMs;
+    };
+    this.moves.apply(snapshot, monitoring.caches, changes, limitMs, clock.now());
+    return changes.newNames;
+  }
+
+  /** Asks the monitors of this plan from now on. Call it once `links` has them. */
+  connect({ peers, groups, caches: { settings, parameters } }: Plan): void {
+    const all =
+      groups === null
+        ? peers.targets.map(({ peer, url }) => [{ name: peer, url: new URL(url).origin }])
+        : this.#options.links.all.map(({ inTurn }) => inTurn);
+    const links = settings.developerCaches.length > 0 ? [] : all;
+    this.#contacts.apply({
+      cdn: this.#cdn,
+      links,
+      timeoutMs: 2 * settings.httpTimeoutMs,
+      olderMoveMs: 2 * parameters.healthIntervalMs,
+    });
+    this.#contacts.tick(clock.now());
+    this.#timer ??= setInterval(() => {
+      try {
+        this.#tick(clock.now());
+      } catch (error) {
+        this.#options.onFault(error);
+      }
+    }, TICK_MS).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** Returns what the readiness gate waits for, or null. */
+  waitingReason(): string | null {
+    const isFetching =
+      clock.now() < (this.#behindSinceMs ?? Number.NEGATIVE_INFINITY) + this.#fetchMs + NEWS_MS;
+    return isFetching || this.moves.hasUnproven ? 'its verdicts do not fit the newest snapshot yet' : null;
+  }
+
+  /** As in `TrafficOpsFeedOptions`. */
+  isReleased(id: string): boolean {
+    const isReported = this.#options.reportedDateMs() === 1000 * dateOfId(id);
+    return isReported || id === this.id || this.#contacts.current.some(({ state }) => state?.id === id);
+  }
+
+  /** One monitor for each other copy of the CDN file, if copies keep differing. */
+  get differingFiles(): readonly string[] {
+    return this.#files?.differing(clock.now()) ?? [];
+  }
+
+  namesOf(monitor: string, id = this.#contacts.get(monitor)?.provenId): NameHere | null {
+    const { moves } = this;
+    const hasMoved = id === undefined ? null : this.#movedSince(id);
+    if (hasMoved === null && moves.newNames.size === 0) return null;
+    return (theirName) => {
+      const name = moves.newNames.get(theirName) ?? theirName;
+      // In legacy mode, the verdict that a moving cache keeps may be that of a peer.
+      const isBridged = !this.#options.isDistributed && moves.movingFrom(name) !== undefined;
+      return hasMoved?.(name) && !isBridged ? null : name;
+    };
+  }
+
+  /** Answers a request to `/api/snapshot-state`. Returns null until there is a plan. */
+  state({ id, trial, news, since, copy }: StateRequest): SnapshotState | null {
+    if (this.id === '') return null;
+    if (news !== undefined && news !== this.#ownNews && this.#isNews(news)) this.#hurry();
+    return {
+      ...{ version: 1, cdn: this.#cdn, monitor: this.#options.self, id: this.id },
+      changedDate: this.#files === null ? this.#caches.changedDate : 0,
+      isMoving: this.moves.hasUnproven,
+      trial: this.trial.state(trial),
+      caches: since === undefined ? undefined : this.#caches.changesSince(Number(since)),
+      ...this.#files?.state(id, copy, clock.now()),
+    };
+  }
+
+  #tick(nowMs: number): void {
+    const { trial, moves } = this;
+    const version = this.#files === null ? this.#caches.changedDate : `${this.id} ${this.#caches.date}`;
+    const news = trial.id === undefined ? `${version}` : `${version} ${trial.id} ${trial.failure === null}`;
+    if ((news !== this.#ownNews && this.#ownNews !== '') || moves.isRunning) this.#hurry();
+    this.#ownNews = news;
+    if (trial.id !== undefined && this.isReleased(trial.id)) this.#fetchOnce(`released ${trial.id}`);
+    this.#reviewLag(nowMs);
+    this.#reviewFiles(nowMs);
+    moves.tick(nowMs, Date.now());
+    this.#contacts.tick(nowMs);
+    this.#options.onProgress();
+  }
+
+  #pauseMs({ state, outcome, provenId = this.id }: Contact): number {
+    if (outcome === 'unknown') return PAUSES_MS.calm;
+    if (clock.now() < this.#hurriesUntilMs) return PAUSES_MS.news * this.#options.stretch();
+    const differs = this.#isAhead(state) || this.#movedSince(provenId) !== null || this.#files?.hasOthers;
+    return outcome === 'failed' || differs || this.trial.id !== undefined
+      ? PAUSES_MS.differing
+      : PAUSES_MS.calm;
+  }
+
+  #request({ state, outcome }: Contact): StateRequest {
+    const isOverdue = clock.now() >= (this.#behindSinceMs ?? Number.POSITIVE_INFINITY) + this.#fetchMs;
+    const wantsCaches =
+      isOverdue && !this.#isFetchingCaches && outcome === 'answered' && this.#isAhead(state);
+    this.#isFetchingCaches ||= wantsCaches;
+    return {
+      ...{ id: this.id, trial: this.trial.id, news: this.#ownNews || undefined },
+      since: wantsCaches ? this.id : undefined,
+      copy: this.#files?.lacking(state?.files ?? []),
+    };
+  }
+
+  #receive(state: SnapshotState, { since, copy }: StateRequest, sentMs: number): void {
+    const { trial, caches } = state;
+    this.#files?.receive(state, copy, sentMs);
+    if (trial !== undefined) this.trial.receive(trial, sentMs);
+    if (trial?.isOpen && dateOfId(trial.id) > dateOfId(this.trial.id ?? this.id))
+      this.#fetchOnce(`trial ${trial.id}`);
+    if (!this.#isAhead(state)) return;
+    this.#fetchOnce(`released ${state.id}`);
+    if (caches !== undefined && since === this.id) this.#followCaches(state, caches);
+  }
+
+  #followCaches({ id, monitor }: SnapshotState, caches: ChangedCaches): void {
+    const { log, onChange } = this.#options;
+    const subject = `monitor ${monitor} has a newer snapshot, date ${id}`;
+    try {
+      this.#caches.receive(dateOfId(id), caches);
+    } catch (error) {
+      if (this.#throttle.shouldLog('caches', id, clock.now()))
+        log.warning(
+          `${subject}, but its caches are unusable: ${messageOf(error)}; the own ones stay; check Traffic Ops`,
+        );
+      return;
+    }
+    log.info(`${subject}: its caches, addresses and ports apply until this monitor has it too`);
+    onChange();
+  }
+
+  #reviewLag(nowMs: number): void {
+    const isBehind = this.#contacts.current.some(({ state }) => this.#isAhead(state));
+    if (isBehind && this.#behindSinceMs === null) this.#hurry();
+    this.#behindSinceMs = isBehind ? (this.#behindSinceMs ?? nowMs) : null;
+  }
+
+  #reviewFiles(nowMs: number): void {
+    const { log, onChange } = this.#options;
+    if (this.#files === null) return;
+    this.#files.expire(nowMs);
+    const [drains, differing] = [this.#wantedDrains, this.differingFiles];
+    if (!isDeepStrictEqual(drains, this.#drains)) {
+      log.info(
+        `the CDN files of other monitors drain ${drains.length === 0 ? 'no cache now' : counted(drains)}`,
+      );
+      onChange();
+    }
+    if (differing.length === 0) {
+      if (this.#throttle.reset('files')) log.info('all monitors have the same CDN file again');
+    } else if (this.#throttle.shouldLog('files', '', nowMs))
+      log.warning(
+        `the CDN file differs from the copy on ${someNames(differing)}; each monitor uses its own, so their verdicts may differ; give all monitors the same file`,
+      );
+  }
+
+  get #wantedDrains(): readonly CacheName[] {
+    return this.#options.isDistributed ? (this.#files?.drains ?? []) : [];
+  }
+
+  /** Returns true if a monitor serves caches that this one may not know. A date in the future is a mistake. */
+  #isAhead(state: SnapshotState | null): boolean {
+    if (state === null || isAhead(dateOfId(state.id), Date.now())) return false;
+    return Math.min(state.changedDate, dateOfId(state.id)) > dateOfId(this.id);
+  }
+
+  #isAwaited({ state, outcome }: Contact, waitedMs: number): boolean {
+    if (outcome !== 'answered' || state === null) return false;
+    const hasApplied = state.id === this.id || dateOfId(state.id) >= this.#caches.changedDate;
+    return hasApplied ? state.isMoving : waitedMs < FOLLOW_MS;
+  }
+
+  /** Returns a test for the caches that have another address or port in a snapshot, or null if none has. */
+  #movedSince(id: string): ((cache: CacheName) => boolean) | null {
+    if (id === this.id) return null;
+    if (this.#files === null) return this.#caches.movedSince(dateOfId(id));
+    // Older monitors name their file by its time, which says nothing of its content.
+    if (!Number.isNaN(dateOfId(id))) return null;
+    const moved = this.#files.movedIn(id);
+    return moved === null ? this.#caches.movedSince(0) : (cache) => moved.has(cache);
+  }
+
+  #hurry(): void {
+    this.#hurriesUntilMs = clock.now() + NEWS_MS;
+  }
+
+  #fetchOnce(reason: string): void {
+    if (this.#isNews(reason)) this.#options.fetchSnapshot();
+  }
+
+  #isNews(news: string): boolean {
+    if (this.#seenNews.size >= MAX_REMEMBERED_NEWS) this.#seenNews.clear();
+    return this.#seenNews.size < this.#seenNews.add(news).size;
+  }
+}

@@ -1,0 +1,162 @@
+/** Polls a sample of caches with the settings of a new snapshot, before these replace the ones that work. */
+import type { CacheName } from '../../../common/ids.ts';
+import { withHttpsPorts } from '../../../common/snapshot/cr-config.ts';
+import { changedSettings, type PollChanges } from '../../../common/snapshot/guards/poll-changes.ts';
+import { stopsPolls, type TrialFailure } from '../../../common/snapshot/guards/shrink-guard.ts';
+import type { MonitoringConfig } from '../../../common/snapshot/monitoring.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { monotonicNow } from '../../../common/time.ts';
+import { oneStep } from '../../../common/work.ts';
+import type { MonitorSettings } from '../../config/settings.ts';
+import type { ParseOutcome } from '../../parse/sample.ts';
+import { ShapeMemory } from '../../parse/shape-memory.ts';
+import { AnswerQueue } from '../../pipeline/answer-queue.ts';
+import { parseResult } from '../../pipeline/parse-poll.ts';
+import type { ConnectionOptions } from '../../poll/cache-connection.ts';
+import type { EventLoopStalls } from '../../poll/event-loop-stalls.ts';
+import type { FetchOutcome } from '../../poll/exchange.ts';
+import { type PollTarget, type Probe, planTarget } from '../../poll/poll-targets.ts';
+import { connectProbe } from '../../poll/probe-connection.ts';
+
+export interface TrialPollsOptions {
+  readonly userAgent: string;
+  readonly settings: () => Pick<
+    MonitorSettings,
+    'cachePollingProtocol' | 'httpPollingFormat' | 'maxBodyBytes'
+  >;
+  readonly secureContext?: ConnectionOptions['secureContext'];
+  readonly stalls?: EventLoopStalls;
+}
+
+/** Enough to tell whether a quarter of the caches fails, to within one cache of the sample. */
+export const SAMPLE_SIZE = 24;
+
+/** The error of a poll over each IP family, or null where it has passed. */
+type Errors = ReadonlyMap<Family, string | null>;
+
+/** One cache of the sample that answers with the old or the new settings. */
+interface Tried {
+  readonly cache: CacheName;
+  /** Null if the new settings work. */
+  readonly error: string | null;
+}
+
+export interface SampleFailure extends TrialFailure {
+  /** The cache that `reason` names. */
+  readonly cache: CacheName;
+}
+
+/** `silent`: no cache answers with either settings. */
+export type SampleResult = SampleFailure | 'passed' | 'silent';
+
+/** Polls a sample of `caches`, and scales the result up to all changed ones. */
+export type TrySample = (
+  changes: PollChanges,
+  caches: readonly CacheName[],
+  signal: AbortSignal,
+) => Promise<SampleResult>;
+
+export function sampleTrial(options: TrialPollsOptions): TrySample {
+  return async (changes, caches, signal) => {
+    const polls = new TrialPolls(options, signal);
+    const [before, after] = [withHttpsPorts(changes.inForce), withHttpsPorts(changes.fresh)];
+    const tried = sampleOf(caches, after).map(async (cache): Promise<Tried[]> => {
+      const errors = await polls.poll(cache, after);
+      const failed = [...errors].filter(([, error]) => error !== null);
+      if (errors.size > 0 && failed.length === 0) return [{ cache, error: null }];
+      const old = await polls.poll(changes.caches.get(cache) ?? cache, before);
+      const isDown = failed.length === errors.size;
+      const lost = failed.find(([family]) =>
+        isDown ? [...old.values()].includes(null) : old.get(family) === null,
+      );
+      if (lost !== undefined) return [{ cache, error: lost[1] }];
+      return isDown ? [] : [{ cache, error: null }];
+    });
+    return resultOf((await Promise.all(tried)).flat(), changes);
+  };
+}
+
+/** Picks caches evenly, so that each profile gets its share. */
+function sampleOf(caches: readonly CacheName[], config: MonitoringConfig): CacheName[] {
+  const keyOf = (cache: CacheName): string => {
+    const server = config.caches.get(cache);
+    return `${server?.profile} ${server?.cachegroup}`;
+  };
+  const sorted = [...Map.groupBy(caches, keyOf)]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([, same]) => same);
+  const size = Math.min(SAMPLE_SIZE, sorted.length);
+  const places = Array.from({ length: size }, (_, index) =>
+    Math.floor(((index + 0.5) * sorted.length) / size),
+  );
+  return places.flatMap((place) => sorted[place] ?? []);
+}
+
+function resultOf(tried: readonly Tried[], { caches, polled, inForce, fresh }: PollChanges): SampleResult {
+  if (tried.length === 0) return 'silent';
+  const failed = tried.filter(({ error }) => error !== null);
+  const lost = Math.round((caches.size * failed.length) / tried.length);
+  const [first] = failed;
+  if (first === undefined || !stopsPolls(lost, polled)) return 'passed';
+  const settings = changedSettings(first.cache, inForce, fresh, caches.get(first.cache)).join(' and ');
+  return {
+    lost,
+    cache: first.cache,
+    reason: `the new snapshot changes ${settings}, and then ${failed.length} of ${tried.length} tried caches fail that answer today (${first.cache}: ${first.error})`,
+  };
+}
+
+/** Sends single polls, each over a connection of its own. */
+class TrialPolls {
+  readonly #options: TrialPollsOptions;
+  readonly #signal: AbortSignal;
+  readonly #shapes = new ShapeMemory(0);
+  readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
+
+  constructor(options: TrialPollsOptions, signal: AbortSignal) {
+    this.#options = options;
+    this.#signal = signal;
+  }
+
+  /** Polls a cache over all its IP families. The result is empty if the config does not allow a poll. */
+  async poll(cache: CacheName, config: MonitoringConfig): Promise<Errors> {
+    const server = config.caches.get(cache);
+    const target = server && planTarget(server, config, this.#options.settings().cachePollingProtocol);
+    if (server === undefined || typeof target !== 'object' || this.#signal.aborted) return new Map();
+    const errors = target.probes.map(async (probe): Promise<[Family, string | null]> => {
+      const parsed = await this.#send(target, probe);
+      if (parsed.kind === 'error') return [probe.family, parsed.reason];
+      const { interfaces } = parsed.sample;
+      const missing = server.interfaces.find(({ name, monitor }) => monitor && !interfaces.has(name));
+      return [probe.family, missing ? `interface ${missing.name} not found in polled data` : null];
+    });
+    return new Map(await Promise.all(errors));
+  }
+
+  async #send(target: PollTarget, probe: Probe): Promise<ParseOutcome> {
+    const { userAgent, secureContext, stalls, settings } = this.#options;
+    const { httpPollingFormat: accept, maxBodyBytes } = settings();
+    const connection = connectProbe(target, probe, {
+      ...{ userAgent, secureContext, stalls, accept, maxBodyBytes },
+      keepAlive: false,
+      retriesRefusals: () => false,
+      idleMs: target.timeoutMs,
+    });
+    const { promise, resolve } = Promise.withResolvers<ParseOutcome>();
+    const stop = (): void => resolve({ kind: 'error', reason: 'the trial has ended' });
+    const done = (outcome: FetchOutcome): void => {
+      const times = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs: 0, stalledMs: 0 };
+      void this.#answers.add({ target, probe, ...times, outcome }, (parsed) =>
+        oneStep(() => resolve(parsed)),
+      );
+    };
+    // Each poll has a signal of its own, because Node.js warns about many listeners on one.
+    const ended = AbortSignal.any([this.#signal]);
+    ended.addEventListener('abort', stop);
+    connection.fetch(done);
+    return promise.finally(() => {
+      ended.removeEventListener('abort', stop);
+      connection.close();
+    });
+  }
+}

@@ -1,0 +1,73 @@
+/** Finds the caches that this monitor has never reached, although others do. */
+
+import { type CacheReach, reachKey } from '../../../common/assignment/reach.ts';
+import type { CachegroupName } from '../../../common/ids.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { statusText } from '../../health/status-text.ts';
+import { violation } from '../../health/thresholds.ts';
+import { isAnswer, type Observer } from './observation.ts';
+import type { Address, ObservedCache } from './observed-cache.ts';
+
+/** Keeps the Lease small. */
+const MAX_LISTED = 100;
+
+/** Returns true if a poll shows that the path to the cache is good enough. */
+export const showsReach = (
+  { computedThresholds }: MonitoredCache,
+  { outcome, durationMs, pathMs = 0 }: ParsedPoll,
+): boolean =>
+  outcome.kind === 'sample' &&
+  computedThresholds.every((one) => one.stat !== 'queryTime' || violation(one, durationMs - pathMs) === null);
+
+/** One answer is enough for a cache, so that flapping caches do not hold up a rollout. */
+export function cacheReach(caches: Iterable<ObservedCache>, self: Observer): CacheReach {
+  const counts = { answering: 0, unanswered: 0, missed: 0 };
+  const missedBy = new Set<Observer>();
+  const [reached, missed] = [new Set<CachegroupName>(), new Set<CachegroupName>()];
+  let [firstUnanswered, firstMissed]: (Address | undefined)[] = [];
+  let isBlind = true;
+  for (const { state, addresses, families, cachegroup } of caches) {
+    isBlind &&= !addresses.some(({ observations }) => observations.some(isAnswer));
+    if (!isPolledLocally(state) || state.phase === 'unpollable' || state.monitored.status !== 'REPORTED')
+      continue;
+    if (state.polls.health.isAnswering) counts.answering++;
+    const hasAnswered = addresses.some(({ isReached }) => isReached);
+    if (hasAnswered) reached.add(cachegroup);
+    // A cache that has not answered at all is missed even if others reach it over a family that is not polled here.
+    const lacking = addresses.filter(
+      ({ isReached, family }) => !isReached && (!hasAnswered || families.includes(family)),
+    );
+    if (lacking.length === 0) continue;
+    counts.unanswered++;
+    firstUnanswered ??= lacking.find(({ own }) => own !== null);
+    const others = lacking.flatMap(({ observations }) =>
+      observations.flatMap(({ observer, result }) =>
+        observer !== self && result === 'healthy' ? observer : [],
+      ),
+    );
+    if (others.length === 0) continue;
+    counts.missed++;
+    firstMissed ??= lacking.find(({ own }) => own !== null);
+    missed.add(cachegroup);
+    for (const observer of others) missedBy.add(observer);
+  }
+  const isMember = ({ group }: Observer): number => Number(group === self.group);
+  return {
+    ...counts,
+    missedBy: [...missedBy]
+      .sort((a, b) => isMember(b) - isMember(a))
+      .slice(0, MAX_LISTED)
+      .map(({ group, name }) => reachKey(group, name)),
+    missedCachegroups: [...missed].filter((one) => !reached.has(one)).slice(0, MAX_LISTED),
+    example: exampleOf(firstMissed ?? firstUnanswered),
+    isBlind,
+  };
+}
+
+function exampleOf(address: Address | undefined): string {
+  if (address?.own == null) return '';
+  const { cache, family, own } = address;
+  return `${cache.name} over ${family === 'ipv4' ? 'IPv4' : 'IPv6'}: ${statusText(own.verdict).replace(/^REPORTED - /, '')}`;
+}

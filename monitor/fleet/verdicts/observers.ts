@@ -1,0 +1,149 @@
+import { type CachegroupName, cachegroupName, type GroupName } from '../../../common/ids.ts';
+import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { NEVER, type Observer, type Path } from './observation.ts';
+import { TIME_TOLERANCE_MS } from './rule.ts';
+
+/** A monitor is forgotten after this time without news. Until then it gets its paths back if it restarts. */
+export const FORGET_MS = 600_000;
+
+/** Reports of the same failure differ by less than this. Of two separate failures, the earlier one counts. */
+const SAME_FAILURE_MS = 5000;
+
+const NO_PATH: Path = { answeredMs: NEVER, failingMs: null, probeMs: 0 };
+
+export const pathKey = (family: Family, cachegroup: CachegroupName): string => `${family} ${cachegroup}`;
+const cachegroupOf = (key: string): CachegroupName => cachegroupName(key.slice(key.indexOf(' ') + 1));
+
+/** The monitors that this one has heard of, and the cachegroups that each of them reaches. */
+export class Observers {
+  readonly #known = new Map<string, Observer>();
+  /** The last answer that any monitor got, per path. */
+  readonly #answeredMs = new Map<string, number>();
+  readonly #startingMs = new Map<GroupName, number>();
+  /** The monitors that fail on each path. A path that all reach has no entry. */
+  readonly #failing = new Map<string, Set<Observer>>();
+  /** The paths on which a monitor has begun to fail or to succeed: since the last `takeChanges`, and before. */
+  #changes = new Map<string, Set<Observer>>();
+  readonly #changedMs = new Map<string, number>();
+
+  /** Returns a monitor, and adds it if it is new. */
+  get(group: GroupName, name: string, isOlder = false): Observer {
+    const key = JSON.stringify([group, name, isOlder]);
+    let observer = this.#known.get(key);
+    if (observer === undefined) {
+      const times = { heardMs: NEVER, respondedMs: NEVER, busyMs: NEVER };
+      observer = { group, name, isOlder, ...times, isStarting: false, takesOver: false, paths: new Map() };
+      this.#known.set(key, observer);
+    }
+    return observer;
+  }
+
+  /** Notes that a group is starting at this time, so that it is not taken for dead. */
+  noteStarting(group: GroupName, timeMs: number): void {
+    this.#startingMs.set(group, Math.max(timeMs, this.startingMs(group)));
+  }
+
+  startingMs(group: GroupName): number {
+    return this.#startingMs.get(group) ?? NEVER;
+  }
+
+  knowsGroup(group: string): boolean {
+    return [...this.#known.values()].some((monitor) => monitor.group === group);
+  }
+
+  heardSince(sinceMs: number): Observer[] {
+    return [...this.#known.values()].filter(({ heardMs }) => heardMs >= sinceMs);
+  }
+
+  /** Adds news about a monitor's path, which may be older than what is known. */
+  mergePath(observer: Observer, key: string, news: Partial<Path>): void {
+    const { paths } = observer;
+    const known = paths.get(key) ?? NO_PATH;
+    const answeredMs = Math.max(known.answeredMs, news.answeredMs ?? NEVER);
+    const [one, other] = [known.failingMs, news.failingMs].filter((ms) => ms != null && ms > answeredMs);
+    const choose = Math.abs((one ?? 0) - (other ?? 0)) < SAME_FAILURE_MS ? Math.max : Math.min;
+    const failingMs = one == null ? null : choose(one, other ?? one);
+    const isCurrent = answeredMs === news.answeredMs;
+    paths.set(key, { answeredMs, failingMs, probeMs: (isCurrent && news.probeMs) || known.probeMs });
+    if (answeredMs > this.lastAnswerMs(key)) this.#answeredMs.set(key, answeredMs);
+    if (known !== NO_PATH && (failingMs === null) === (known.failingMs === null)) return;
+    getOrCreate(this.#changes, key, () => new Set()).add(observer);
+    if (failingMs !== null) getOrCreate(this.#failing, key, () => new Set()).add(observer);
+    else this.#endFailure(observer, key);
+  }
+
+  /** Returns the paths that have changed since the last call, each with the monitors concerned. */
+  takeChanges(nowMs: number): ReadonlyMap<string, ReadonlySet<Observer>> {
+    const changes = this.#changes;
+    this.#changes = new Map();
+    for (const key of changes.keys()) this.#changedMs.set(key, nowMs);
+    return changes;
+  }
+
+  changedPaths(sinceMs: number): readonly string[] {
+    const keys = [...this.#changes.keys()];
+    for (const [key, changedMs] of this.#changedMs) if (changedMs >= sinceMs) keys.push(key);
+    return keys;
+  }
+
+  failingPaths(): Iterable<string> {
+    return this.#failing.keys();
+  }
+
+  hasReached({ paths }: Observer, key: string): boolean {
+    return (paths.get(key)?.answeredMs ?? NEVER) > NEVER;
+  }
+
+  /** Returns the time of the last answer on a path to any monitor. */
+  lastAnswerMs(key: string): number {
+    return this.#answeredMs.get(key) ?? NEVER;
+  }
+
+  /** Returns true if no monitor has ever had an answer on a path. */
+  isUnreached(key: string): boolean {
+    return !this.#answeredMs.has(key);
+  }
+
+  /** Returns true if a monitor fails on a path, and another has had an answer since that began. */
+  hasLost({ paths }: Observer, key: string): boolean {
+    const failingMs = paths.get(key)?.failingMs ?? null;
+    return failingMs !== null && this.lastAnswerMs(key) > failingMs + 2 * TIME_TOLERANCE_MS;
+  }
+
+  /** A witness has reached a cachegroup, and has not failed since where another monitor succeeded. */
+  isWitness(observer: Observer, key: string): boolean {
+    return this.hasReached(observer, key) && !this.hasLost(observer, key);
+  }
+
+  /** Returns the cachegroups that some of these monitors have lost, and none is a witness for. Sorted. */
+  unreachableFrom(monitors: readonly Observer[]): CachegroupName[] {
+    const [lost, reached] = [new Set<CachegroupName>(), new Set<CachegroupName>()];
+    for (const monitor of monitors) {
+      for (const key of monitor.paths.keys()) {
+        if (this.hasLost(monitor, key)) lost.add(cachegroupOf(key));
+        else if (this.hasReached(monitor, key)) reached.add(cachegroupOf(key));
+      }
+    }
+    return [...lost].filter((cachegroup) => !reached.has(cachegroup)).sort();
+  }
+
+  /** Forgets monitors that have been silent for long, and cachegroups that have left the CDN. */
+  prune(cachegroups: { has(cachegroup: CachegroupName): boolean }, nowMs: number): void {
+    const wanted = { has: (key: string) => cachegroups.has(cachegroupOf(key)) };
+    keepOnly(this.#answeredMs, wanted);
+    keepOnly(this.#failing, wanted);
+    keepOnly(this.#changedMs, wanted);
+    for (const [name, observer] of this.#known) {
+      keepOnly(observer.paths, wanted);
+      if (nowMs - observer.heardMs <= FORGET_MS) continue;
+      this.#known.delete(name);
+      for (const key of observer.paths.keys()) this.#endFailure(observer, key);
+    }
+  }
+
+  #endFailure(observer: Observer, key: string): void {
+    const failing = this.#failing.get(key);
+    if (failing?.delete(observer) && failing.size === 0) this.#failing.delete(key);
+  }
+}

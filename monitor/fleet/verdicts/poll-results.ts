@@ -1,0 +1,131 @@
+/** Turns this monitor's polls and checks into the results that it reports. */
+
+import type { Family, PollingProtocol } from '../../../common/snapshot/polling-protocols.ts';
+import type { CacheState } from '../../health/cache-state.ts';
+import type { Measurement, PollError } from '../../health/cause.ts';
+import { isProtected, protectedVerdict } from '../../health/damping.ts';
+import { isUpOver } from '../../health/family-events.ts';
+import { described } from '../../health/findings.ts';
+import { isActive, isEjected } from '../../health/hold.ts';
+import { lastEvaluation } from '../../health/local-polls.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import { withOverload } from '../../health/overload.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { UNMEASURED } from '../../health/status-text.ts';
+import {
+  checkPoll,
+  isGood,
+  judge,
+  type PollEvaluation,
+  passesAllChecks,
+  type Verdict,
+  verdictAfter,
+} from '../../health/verdict.ts';
+import type { Vitals } from '../../health/vitals.ts';
+import type { Observation } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+
+type Result = Pick<Observation, 'result' | 'verdict'>;
+
+export interface ResultRules {
+  readonly pollingProtocol: PollingProtocol;
+  /** The IP family in which this host has no address, if any. Its polls fail, which is no lost path. */
+  readonly missingFamily: Family | null;
+  readonly hasStatPolls: boolean;
+}
+
+/** Returns the result of a poll that `CacheStates` has recorded, or null if other polls outweigh it. */
+export function scheduledResult(
+  { cache: { state }, own }: Address,
+  poll: ParsedPoll,
+  { pollingProtocol, missingFamily, hasStatPolls }: ResultRules,
+): (Result & Pick<Observation, 'lastPollMs' | 'errorShare' | 'lacks'>) | null {
+  const { family, outcome, endMs } = poll;
+  const verdict = verdictInService(state, poll, own?.verdict ?? null, pollingProtocol);
+  if (state.decisiveMs !== poll.monotonicMs || verdict === null) return null;
+  if (outcome.kind === 'error' && family !== missingFamily)
+    return { ...failure(state, { ...outcome, family, endMs }, verdict, pollingProtocol), lastPollMs: endMs };
+  const isHealthy = isUpOver(verdict, family);
+  return {
+    result: isHealthy ? 'healthy' : 'unhealthy',
+    verdict,
+    lacks: isHealthy ? missingMeasurements(state, hasStatPolls) : undefined,
+    lastPollMs: state.lastPollMs,
+    errorShare: state.polls.errors?.share ?? undefined,
+  };
+}
+
+function missingMeasurements({ monitored, polls }: CacheState, hasStatPolls: boolean): Observation['lacks'] {
+  const lacks: Measurement[] = [];
+  if (mayBeFull(monitored, polls.health.vitals ?? polls.stat.vitals)) lacks.push('rates');
+  if (hasStatPolls && monitored.rawThresholds.length > 0 && !polls.stat.isAnswering && !polls.lacksStatPolls)
+    lacks.push('statistics');
+  return lacks.length === 0 ? undefined : lacks;
+}
+
+/** Returns true if the rates are still so uncertain that the cache may be over a limit. */
+function mayBeFull(cache: MonitoredCache, vitals: Vitals | null): boolean {
+  if (vitals === null || vitals.interfaces.length === 0) return false;
+  const { uncertainty } = vitals.traffic;
+  if (uncertainty === 1) return false;
+  const highest = <One extends { kbpsOut: number }>(one: One): One => ({
+    ...one,
+    kbpsOut: Math.max(1, one.kbpsOut) * uncertainty,
+  });
+  const worst = { ...highest(vitals), interfaces: vitals.interfaces.map(highest) };
+  return !passesAllChecks(
+    { ...cache, status: 'REPORTED' },
+    { kind: 'vitals', vitals: worst, notAvailable: false, rawViolation: null, queryTimeMs: 0 },
+  );
+}
+
+/** A check keeps the hold that the owner has reported. It leaves the other IP family as it is. */
+export function checkResult(
+  { cache: { state }, family }: Address,
+  evaluation: PollEvaluation,
+  protocol: PollingProtocol,
+  wallMs: number,
+): Result {
+  const { hold, decided } = state;
+  const cache = { ...state.monitored, status: 'REPORTED' } as const;
+  if (evaluation.kind === 'error')
+    return failure({ monitored: cache, hold }, { ...evaluation, family, endMs: wallMs }, null, protocol);
+  const cause = checkPoll(cache, evaluation);
+  const before =
+    isGood(cause) && !isActive(hold, wallMs) && decided?.isAvailable ? { ...decided, cause } : null;
+  const verdict = isProtected(cache)
+    ? protectedVerdict({ cache, family, cause, before }, hold, protocol, wallMs)
+    : judge(cache, family, evaluation, before, protocol);
+  return { result: isUpOver(verdict, family) ? 'healthy' : 'unhealthy', verdict };
+}
+
+/** Its text is only the error, and over which families a minimum may keep an unmeasured cache. */
+function failure(
+  { monitored, hold }: Pick<CacheState, 'monitored' | 'hold'>,
+  { family, endMs, reason, isServing, isTooSlow, isDenied }: Pick<ParsedPoll, 'family' | 'endMs'> & PollError,
+  previous: Verdict | null,
+  protocol: PollingProtocol,
+): Result {
+  const isUnmeasured = isServing === true && !isEjected(hold, endMs);
+  const cause = isUnmeasured
+    ? described(reason, { overload: 'unmeasured', isTooSlow, isDenied })
+    : described(reason.replace(UNMEASURED, ''), { isTooSlow, isDenied });
+  const verdict = verdictAfter(monitored, family, false, cause, previous, protocol);
+  if (!isProtected(monitored) || !isUnmeasured) return { result: 'failed', verdict };
+  const serving = verdictAfter(monitored, family, true, cause, null, protocol);
+  return { result: 'failed', verdict: withOverload(verdict, cause, serving, monitored) };
+}
+
+/** Returns the verdict that a cache would have with the status REPORTED. A reader may have a newer status. */
+function verdictInService(
+  { monitored, firstHand, polls }: CacheState,
+  { family, poller, outcome }: ParsedPoll,
+  previous: Verdict | null,
+  protocol: PollingProtocol,
+): Verdict | null {
+  if (monitored.status === 'REPORTED') return firstHand;
+  if (poller === 'stat') return null;
+  const notAvailable = outcome.kind === 'sample' && outcome.sample.notAvailable;
+  const evaluation = { ...lastEvaluation(polls), notAvailable, rawViolation: polls.rawViolation };
+  return judge({ ...monitored, status: 'REPORTED' }, family, evaluation, previous, protocol);
+}

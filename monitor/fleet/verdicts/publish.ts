@@ -1,0 +1,107 @@
+/** Gives the verdict on a cache to `CacheStates`. */
+
+import type { GroupName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import type { CacheStates } from '../../health/cache-states.ts';
+import { hasSameFamilies } from '../../health/overload.ts';
+import type { Verdict } from '../../health/verdict.ts';
+import { isUnpolled } from './families.ts';
+import { cannotMeasure, isAnswer, isSlow, type Observer } from './observation.ts';
+import type { ObservedCache } from './observed-cache.ts';
+import { type AddressVerdict, cacheVerdict, unreachedVerdict } from './published-verdict.ts';
+import type { Decision } from './rule.ts';
+
+export interface PublishOptions {
+  readonly states: Pick<CacheStates, 'receive'>;
+  readonly self: () => Observer;
+  /** Returns the time in ms since the epoch. */
+  readonly wallNow: () => number;
+  /** Called when the rule changes the verdict on a cache that this monitor polls. */
+  readonly onChange: () => void;
+}
+
+/** Keeps the published verdict while polls that say more are under way. */
+export function publish(
+  { states, self, wallNow, onChange }: PublishOptions,
+  cache: ObservedCache,
+  parts: readonly AddressVerdict[],
+  nowMs: number,
+): void {
+  const { name, state } = cache;
+  const { latest, verdict } = cacheVerdict(parts);
+  if (latest === null) {
+    // The readiness gate must not wait for a cache that is out of service anyway.
+    if (state.phase !== 'unreported' || state.monitored.status === 'REPORTED') return;
+    states.receive(name, {
+      verdict: unreachedVerdict(state.monitored),
+      lastPollMs: null,
+      from: null,
+      receivedMs: wallNow(),
+    });
+    return;
+  }
+  if (isTooEarly(cache, parts, verdict)) return;
+  const isOld = latest.address.decision.row === 'unknown';
+  const { observer, lastPollMs, atMs, errorShare } = latest.by;
+  const hasChanged = states.receive(name, {
+    verdict,
+    lastPollMs,
+    from: observer.group === self().group ? observer.name : observer.group,
+    receivedMs: isOld && !hasOwnVerdict(state) ? wallNow() - Math.round(nowMs - atMs) : wallNow(),
+    errorShare: isOld ? undefined : errorShare,
+    awaited: state.unproven.length === 0 ? undefined : awaitedFamilies(cache),
+    replacesOwn: replacesOwn(cache, parts)
+      ? { family: latest.address.family, upFrom: upFromOf(parts) }
+      : undefined,
+  });
+  if (hasChanged) onChange();
+}
+
+const awaitedFamilies = ({ addresses }: ObservedCache): readonly Family[] =>
+  addresses.flatMap((one) => (one.decision.by === null && !isUnpolled(one) ? one.family : []));
+
+const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
+  addresses.some(({ own }) => own?.result === 'failed');
+
+/** Returns true if the published verdict should stay, because polls that say more are under way. */
+function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verdict: Verdict): boolean {
+  const { phase, decided, monitored } = cache.state;
+  const has = (row: Decision['row']): boolean => parts.some(({ address }) => address.decision.row === row);
+  // An answer from before a move brings no cache back.
+  if (
+    cache.state.verdict?.isAvailable === false &&
+    parts.some(({ address, by }) => by.result === 'healthy' && address.last === null)
+  )
+    return true;
+  // A firewall may keep the checks from a new address, so its owner gets the time that a move allows.
+  const isOnlyChecked = ({ address: { family, decision }, by }: AddressVerdict): boolean =>
+    decision.row === 'no-state' && !by.isScheduled && cache.state.unproven.includes(family);
+  if (parts.some(isOnlyChecked)) return true;
+  if (decided !== null) return has('waiting') && hasSameFamilies(decided, verdict);
+  // A starting monitor prefers its own first polls to an old state.
+  if (phase === 'starting' && !hasOwnFailure(cache) && (has('unknown') || has('no-state'))) return true;
+  // The cache may be up over the other IP family, which has no result yet.
+  return (
+    monitored.status === 'REPORTED' &&
+    parts.length === 1 &&
+    !cache.addresses.some(isUnpolled) &&
+    parts.every(({ by }) => by.isScheduled && by.pollsBoth && !isAnswer(by))
+  );
+}
+
+/** Older monitors read the local verdict, so their own must never become a part of it. */
+const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): boolean =>
+  !parts.some(({ by }) => by.observer.isOlder && by.isScheduled && isAnswer(by)) &&
+  (hasOwnFailure(cache) ||
+    parts.some(
+      ({ address: { own }, by, upFrom }) =>
+        upFrom !== null || (own !== null && (isSlow(own) || cannotMeasure(own, by))),
+    ));
+
+function upFromOf(parts: readonly AddressVerdict[]): CacheState['upFrom'] {
+  const over = (family: Family): GroupName | null =>
+    parts.find(({ address }) => address.family === family && address.own?.result === 'failed')?.upFrom ??
+    null;
+  return { ipv4: over('ipv4'), ipv6: over('ipv6') };
+}

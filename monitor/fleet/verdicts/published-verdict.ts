@@ -1,0 +1,156 @@
+/** Turns the rule's decisions into the verdict and the status text that routers get. */
+
+import type { GroupName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import type { Findings } from '../../health/cause.ts';
+import { HEALTHY, NO_CAUSE, type SecondOpinion } from '../../health/cause.ts';
+import { isProtected } from '../../health/damping.ts';
+import { described, findingsOf, isEjection } from '../../health/findings.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
+import { fetchErrorIn } from '../../health/parse-status-text.ts';
+import { statusText } from '../../health/status-text.ts';
+import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
+import { isAnswer, isServing, isSlow, type Observation } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+
+/** The result for one address. */
+export interface AddressVerdict {
+  readonly address: Address;
+  readonly by: Observation;
+  readonly verdict: Verdict;
+  /** The group that reaches the cache while the monitors that poll it do not, or null. */
+  readonly upFrom: GroupName | null;
+}
+
+/** Returns null if there is nothing to publish yet. */
+export function addressVerdict(address: Address, usesSecondOpinions: boolean): AddressVerdict | null {
+  const { decision, observations, cache } = address;
+  const { row, by } = decision;
+  if (by === null) return null;
+  const plain = { address, by, verdict: by.verdict, upFrom: null };
+  const { monitored } = cache.state;
+  // `CacheStates` derives the text of a cache that is out of service from whether it is available.
+  if (row === 'status' && !by.observer.isOlder)
+    return { ...plain, verdict: { ...unreachedVerdict(monitored), isAvailable: isAnswer(by) } };
+  if (row === 'status' || row === 'waiting') return plain;
+  if (row !== 'down' && observations.every(isAnswer)) return row === 'other' ? withSlowPaths(plain) : plain;
+  const failures = observations.filter((one) => !isAnswer(one));
+  const findings = findingsOf(by.verdict.cause);
+  const withText = (text: string, more?: Findings): AddressVerdict => ({
+    ...plain,
+    verdict: { ...by.verdict, cause: described(text, { ...findings, ...more }) },
+  });
+  const failureText = (failure: Observation, second: SecondOpinion | null): string =>
+    statusText({
+      cause: checkPoll(monitored, { kind: 'error', reason: errorOf(failure), ...(second && { second }) }),
+    });
+  if (row === 'unknown')
+    return withText(
+      `${statusText(by.verdict)}; last known state, the cache does not answer ${groupsOf(failures)}`,
+      {
+        isLastState: true,
+      },
+    );
+  if (!isAnswer(by)) {
+    if (by.observer.isOlder && by.isScheduled) return plain;
+    const first = failures.find((one) => one.isScheduled && isServing(one) === isServing(by)) ?? by;
+    return withText(failureText(first, downFrom(failures, usesSecondOpinions)));
+  }
+  const { lostPaths, own } = address;
+  // The failure of one member is no news while another member of the owner answers.
+  const isNews = row !== 'owner' || lostPaths.some(({ observer }) => observer === own?.observer);
+  if (lostPaths[0] === undefined || !isNews) return plain;
+  const second = answeredElsewhere(by, lostPaths, address);
+  return {
+    ...withText(failureText(lostPaths[0], second), { upFrom: second.upFrom ?? undefined }),
+    upFrom: second.upFrom,
+  };
+}
+
+/** Names the groups whose polls are slow, if a check keeps the cache up. */
+function withSlowPaths(part: AddressVerdict): AddressVerdict {
+  const { address, by, verdict } = part;
+  const slow = address.observations.filter((one) => one.isScheduled && isSlow(one));
+  if (slow.length === 0 || by.result !== 'healthy') return part;
+  const cause = described(
+    `${statusText(verdict)}; slow only from ${groupsOf(slow)}`,
+    findingsOf(verdict.cause),
+  );
+  return { ...part, verdict: { ...verdict, cause } };
+}
+
+/** Returns the verdict on a cache that is out of service and answers no monitor. */
+export const unreachedVerdict = (cache: MonitoredCache): Verdict => ({
+  ...DOWN,
+  cause: checkPoll(cache, { kind: 'error', reason: '' }),
+});
+
+/** The text of a failure is its error, except that older monitors send their whole status. */
+const errorOf = ({ verdict }: Observation): string =>
+  fetchErrorIn(statusText(verdict)) ?? statusText(verdict);
+
+function answeredElsewhere(by: Observation, failed: readonly Observation[], address: Address): SecondOpinion {
+  const { group, name } = by.observer;
+  const isSameGroup = failed.some(({ observer }) => observer.group === group);
+  const down = `down from ${isSameGroup ? namesOf(failed.map(({ observer }) => observer.name || observer.group)) : groupsOf(failed)}`;
+  const from = (isSameGroup && name) || group;
+  if (by.result === 'healthy') return { upFrom: group, text: `${down}, up from ${from}` };
+  if (by.isScheduled && !address.observations.includes(by))
+    return { upFrom: null, text: `overloaded when it last answered; down from ${groupsOf(failed)}` };
+  const reason = statusText(by.verdict).replace(/^\w+ - /, '');
+  return { upFrom: null, text: `${down}, unhealthy from ${from} (${reason})` };
+}
+
+/** Names the groups, the pollers first. Without a second opinion, the text is the Go monitor's. */
+function downFrom(failures: readonly Observation[], usesSecondOpinions: boolean): SecondOpinion | null {
+  const sorted = (isScheduled: boolean): GroupName[] =>
+    failures.flatMap((one) => (one.isScheduled === isScheduled ? [one.observer.group] : [])).sort();
+  const groups = [...new Set([...sorted(true), ...sorted(false)])];
+  return groups.length > 1 && usesSecondOpinions
+    ? { upFrom: null, text: `down from ${groups.join(', ')}` }
+    : null;
+}
+
+const namesOf = (names: readonly string[]): string => [...new Set(names)].sort().join(', ');
+const groupsOf = (observations: readonly Observation[]): string =>
+  namesOf(observations.map(({ observer }) => observer.group));
+
+/** Returns the verdict on a cache: up if it is up over any family, with the text of the latest poll. */
+export function cacheVerdict(parts: readonly AddressVerdict[]): {
+  latest: AddressVerdict | null;
+  verdict: Verdict;
+} {
+  const [one, other] = parts;
+  if (one === undefined) return { latest: null, verdict: DOWN };
+  if (other === undefined) return { latest: one, verdict: one.verdict };
+  const [ipv4, ipv6] = one.address.family === 'ipv4' ? [one, other] : [other, one];
+  const [ipv4Available, ipv6Available] = [ipv4.by.result === 'healthy', ipv6.by.result === 'healthy'];
+  const latest = one.by.atMs >= other.by.atMs ? one : other;
+  const isOut = latest.address.decision.row === 'status';
+  const isAvailable = isOut
+    ? one.verdict.isAvailable || other.verdict.isAvailable
+    : ipv4Available || ipv6Available;
+  const verdict = sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause: latest.verdict.cause });
+  const { monitored } = latest.address.cache.state;
+  const newestFirst = [latest, latest === one ? other : one];
+  return {
+    latest,
+    verdict: isProtected(monitored) ? withProtection(verdict, newestFirst, monitored) : verdict,
+  };
+}
+
+/** Puts an overload or an ejection over either family into the cause, where the protections find it. */
+function withProtection(verdict: Verdict, parts: readonly AddressVerdict[], cache: MonitoredCache): Verdict {
+  const overloaded = parts.filter(
+    ({ by, address }) =>
+      by.result !== 'healthy' && levelOver(by.verdict, address.family, cache) === OVERLOADED,
+  );
+  const has = (family: Family): boolean => overloaded.some(({ address }) => address.family === family);
+  const usable = { ipv4Available: has('ipv4'), ipv6Available: has('ipv6') };
+  if (overloaded[0] !== undefined) return withOverload(verdict, overloaded[0].verdict.cause, usable, cache);
+  // A poll over one family may still name an overload of the other that has ended since.
+  if (isOverload(verdict.cause)) return { ...verdict, cause: verdict.isAvailable ? HEALTHY : NO_CAUSE };
+  const ejected = verdict.isAvailable ? undefined : parts.find((part) => isEjection(part.verdict.cause));
+  return ejected === undefined ? verdict : { ...verdict, cause: ejected.verdict.cause };
+}

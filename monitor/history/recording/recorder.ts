@@ -1,0 +1,93 @@
+import type { DeliveryServiceId } from '../../../common/ids.ts';
+import type { Log } from '../../../common/log.ts';
+import type { CombinedCache } from '../../peers/combined-states.ts';
+import { shownValues } from '../../serve/cache-values.ts';
+import { failedPolls } from '../../serve/failed-polls.ts';
+import type { Served } from '../../serve/served.ts';
+import { usageOf } from '../../serve/usage.ts';
+import { dateText } from '../causes/texts.ts';
+import { TimeWithoutVerdicts } from '../causes/without-verdicts.ts';
+import { CDN_STEP_MS, cacheStepMs } from '../trends.ts';
+
+export const TICK_MS = 1000;
+
+/**
+ * Adds the parts of the history that no event reports: trends, uptime, changes of delivery services, and the times
+ * without verdicts.
+ */
+export class HistoryRecorder {
+  readonly #served: Served;
+  readonly #log: Log;
+  /** Due times on the monotonic clock, or null while the monitor is not watching. */
+  #dueMs: Record<'uptime' | 'cdn' | 'caches', number> | null = null;
+  /** The next count of unknown time, on the monotonic clock. */
+  #unknownDueMs = 0;
+  readonly #withoutVerdicts: TimeWithoutVerdicts;
+
+  constructor(served: Served, log: Log) {
+    this.#served = served;
+    this.#log = log;
+    this.#withoutVerdicts = new TimeWithoutVerdicts(
+      (entry) =>
+        served.cdnHistory.log.add({
+          ...entry,
+          subject: 'monitor',
+          name: served.monitorName(),
+          cachegroup: null,
+        }),
+      () => failedPolls(served.states.sorted),
+    );
+  }
+
+  /** Records what is due. Call it every `TICK_MS`. */
+  record(nowMs: number, monotonicNowMs: number): void {
+    const { cdnHistory, combined, peering, groups, gateClosedReason } = this.#served;
+    const [closed, { watched }] = [gateClosedReason() ?? groups?.blindReason ?? null, cdnHistory];
+    const hasJumped = watched.hasJumped(nowMs);
+    if (hasJumped)
+      this.#log.warning(
+        `the clock jumped from ${dateText(watched.lastMs)} to ${dateText(nowMs)}, or the process was paused; the history keeps all entries with the times that they were given`,
+      );
+    // A monitor that is starting or cut off does not know the state of the CDN. The history gets a gap.
+    if (closed !== null || hasJumped) {
+      cdnHistory.pause();
+      this.#dueMs = null;
+    } else this.#watch(nowMs, monotonicNowMs);
+    this.#withoutVerdicts.record(closed ?? peering.quorumProblem(), nowMs, monotonicNowMs);
+    if (closed === null || !this.#withoutVerdicts.isOngoing || monotonicNowMs < this.#unknownDueMs) return;
+    this.#unknownDueMs = monotonicNowMs + CDN_STEP_MS;
+    cdnHistory.recordUptime(combined, () => null, nowMs);
+  }
+
+  #watch(nowMs: number, monotonicNowMs: number): void {
+    const { cdnHistory, combined, groups, healthIntervalMs } = this.#served;
+    this.#unknownDueMs = 0;
+    // Traffic is a rate, so the first polls have none.
+    const firstPointMs = monotonicNowMs + Math.min(CDN_STEP_MS, 2 * healthIntervalMs());
+    this.#dueMs ??= { uptime: monotonicNowMs, cdn: firstPointMs, caches: firstPointMs };
+    const dueMs = this.#dueMs;
+    const isDue = (part: keyof typeof dueMs, stepMs: number): boolean => {
+      if (monotonicNowMs < dueMs[part]) return false;
+      dueMs[part] = monotonicNowMs + stepMs - TICK_MS / 2;
+      return true;
+    };
+    const valuesOf = ({ state }: CombinedCache) => shownValues(this.#served, state);
+    cdnHistory.watched.watch(nowMs);
+    cdnHistory.recordServices(combined.deliveryServices, (id) => this.#whyDown(id), nowMs);
+    if (isDue('uptime', CDN_STEP_MS))
+      cdnHistory.recordUptime(
+        combined,
+        (cache) => (groups?.isUnknown(cache.monitored.name) ? null : valuesOf(cache)),
+        nowMs,
+      );
+    if (isDue('cdn', CDN_STEP_MS))
+      cdnHistory.trends.addCdnPoint(combined.sorted, usageOf(this.#served), nowMs);
+    if (!isDue('caches', cacheStepMs(combined.sorted.length))) return;
+    cdnHistory.trends.addCachePoints(combined.sorted, valuesOf, nowMs);
+    cdnHistory.expire(combined, nowMs);
+  }
+
+  #whyDown(id: DeliveryServiceId): string {
+    return this.#served.statistics.services.get(id)?.error || 'no cache is available';
+  }
+}

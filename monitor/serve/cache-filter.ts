@@ -1,0 +1,45 @@
+/** Reads the filters of `/api/caches` and `/api/targets`. The OpenAPI description has their rules. */
+import type { CacheState } from '../health/cache-state.ts';
+import { type Query, quoted } from './http/url.ts';
+
+export const CACHE_FILTERS = ['state', 'cachegroup', 'name'] as const;
+
+const STATES = ['available', 'down', 'unknown'] as const;
+
+/** The state that routers get. `unknown`: no monitor has polled the cache yet, or it is OFFLINE. */
+export type TableState = (typeof STATES)[number];
+
+export function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
+  if (isAvailable) return 'available';
+  return verdict === null ? 'unknown' : 'down';
+}
+
+/** Returns true if any filter has a value. */
+export const hasFilter = (query: Query): boolean =>
+  CACHE_FILTERS.some((key) => valuesOf(query, key).length > 0);
+
+/** Returns a test for caches that have one of the values of each filter, or an error message. */
+export function cacheFilter(
+  query: Query,
+  stateOf: (cache: CacheState) => TableState,
+): ((cache: CacheState) => boolean) | string {
+  const unknown = valuesOf(query, 'state').find(
+    (value) => !STATES.some((one) => one === value.toLowerCase()),
+  );
+  if (unknown !== undefined) return `unknown state ${quoted(unknown)}; the states are ${STATES.join(', ')}`;
+  const matcher = (key: string): ((text: string) => boolean) => {
+    const wanted = new Set(valuesOf(query, key).map((value) => value.toLowerCase()));
+    return (text) => wanted.size === 0 || wanted.has(text.toLowerCase());
+  };
+  const [hasState, hasCachegroup, hasName] = [matcher('state'), matcher('cachegroup'), matcher('name')];
+  return (cache) =>
+    hasName(cache.monitored.name) &&
+    hasCachegroup(cache.monitored.server.cachegroup) &&
+    hasState(stateOf(cache));
+}
+
+const valuesOf = (query: Query, key: string): readonly string[] =>
+  (query.get(key) ?? [])
+    .flatMap((list) => list.split(','))
+    .map((value) => value.trim())
+    .filter(Boolean);

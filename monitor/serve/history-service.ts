@@ -1,0 +1,63 @@
+import type { Log } from '../../common/log.ts';
+import { monotonicNow } from '../../common/time.ts';
+import { HISTORY_ROUTE, HistoryKeeper, type KeeperOptions } from '../history/recording/keeper.ts';
+import { HistoryRecorder, TICK_MS } from '../history/recording/recorder.ts';
+import type { Route } from './http/app.ts';
+import { textError } from './http/reply.ts';
+import type { Served } from './served.ts';
+
+/** A slow disk delays the end of the process by at most this long. */
+const MAX_STOP_MS = 5000;
+
+export interface HistoryServiceOptions extends Pick<KeeperOptions, 'links' | 'isShortOfCpu'> {
+  readonly served: Served;
+  readonly log: Log;
+  readonly onFault: (error: unknown) => void;
+}
+
+/** Runs the recorder and the keeper of the history, and serves it to other monitors. */
+export class HistoryService {
+  readonly #keeper: HistoryKeeper;
+  readonly #timer: NodeJS.Timeout;
+
+  constructor({ served, log, links, isShortOfCpu, onFault }: HistoryServiceOptions) {
+    this.#keeper = new HistoryKeeper({
+      history: served.cdnHistory,
+      caches: served.combined,
+      cdn: () => served.snapshot()?.cdn ?? null,
+      self: served.monitorName,
+      backupFile: () => served.settings().monitor.tmConfigBackupFile,
+      groups: () => served.groupsView(Date.now()).view,
+      isTrafficOpsReachable: () => served.trafficOps().trafficOpsReachable,
+      links,
+      isShortOfCpu,
+      log,
+      now: Date.now,
+    });
+    const recorder = new HistoryRecorder(served, log);
+    const tick = async (): Promise<void> => {
+      recorder.record(Date.now(), monotonicNow());
+      await this.#keeper.tick(monotonicNow());
+    };
+    this.#timer = setInterval(() => void tick().catch(onFault), TICK_MS).unref();
+  }
+
+  get route(): Route {
+    return {
+      path: HISTORY_ROUTE,
+      isUngated: true,
+      answer: ({ query }) => {
+        const after = query.get('after')?.[0] ?? '';
+        if (!/^\d*$/.test(after)) return textError(400, '"after" must be a time in ms since 1970');
+        const body = { pieces: this.#keeper.lines(Number(after)) };
+        return { status: 200, contentType: 'application/x-ndjson', body, isPaced: true };
+      },
+    };
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#timer);
+    const limit = new Promise((resolve) => setTimeout(resolve, MAX_STOP_MS).unref());
+    await Promise.race([this.#keeper.stop(), limit]);
+  }
+}

@@ -1,0 +1,25 @@
+import type { CacheState } from '../health/cache-state.ts';
+
+export { upFromOf } from '../health/cache-state.ts';
+
+/** Caches of one cachegroup that this monitor cannot reach, while the group `upFrom` can. */
+export interface LostPath {
+  readonly cachegroup: string;
+  readonly upFrom: string;
+  caches: number;
+}
+
+/** Counts only this monitor's own polls, not the reports of others. */
+export function findLostPaths(caches: readonly CacheState[]): readonly LostPath[] {
+  const paths = new Map<string, LostPath>();
+  caches.forEach(({ upFrom: groups, monitored }) => {
+    const upFrom = groups.ipv4 ?? groups.ipv6;
+    if (upFrom === null) return;
+    const { cachegroup } = monitored.server;
+    const key = JSON.stringify([cachegroup, upFrom]);
+    const path = paths.get(key) ?? { cachegroup, upFrom, caches: 0 };
+    paths.set(key, path);
+    path.caches++;
+  });
+  return [...paths.values()];
+}

@@ -1,0 +1,272 @@
+import os from 'node:os';
+import { type CacheName, cdnName, monitorName } from '../../../common/ids.ts';
+import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
+import { withoutCredentials } from '../../../common/url-credentials.ts';
+import { SECOND_OPINION_ROUTE } from '../../fleet/compat/opinion-format.ts';
+import { queueReport } from '../../fleet/peering/report-queue.ts';
+import { OBSERVATIONS_ROUTE } from '../../fleet/reports/report-format.ts';
+import type { CacheState } from '../../health/cache-state.ts';
+import type { PeerState } from '../../peers/peer-states.ts';
+import { apiDescriptionRoute } from '../api-description.ts';
+import { cacheHealthRoute } from '../cache-health.ts';
+import { cacheStatusParts } from '../cache-statuses.ts';
+import { shownValues } from '../cache-values.ts';
+import { configDoc, monitorConfigParts } from '../config-documents.ts';
+import { type CrStatesView, CrStatesWriter } from '../cr-states.ts';
+import { crStatesViews } from '../cr-states-views.ts';
+import { eventLog } from '../events.ts';
+import { observationsReply } from '../fleet/observations.ts';
+import { secondOpinionReply } from '../fleet/second-opinion.ts';
+import { snapshotStateRoute } from '../fleet/snapshot-state.ts';
+import { valuesRoutes } from '../fleet/values-routes.ts';
+import type { Route } from '../http/app.ts';
+import {
+  type BodySource,
+  CachedResponse,
+  documentBody,
+  pendingBody,
+  type ResponseBody,
+} from '../http/cached-response.ts';
+import { encodeInSlices } from '../http/pieces.ts';
+import { json, type Reply, unavailable } from '../http/reply.ts';
+import type { Query } from '../http/url.ts';
+import { versionText } from '../identity.ts';
+import { monitorGroups, withContacts } from '../monitor-groups.ts';
+import { peerStates } from '../peer-states.ts';
+import { processStats } from '../process-stats.ts';
+import { marksOf } from '../protection-marks.ts';
+import { noVerdictsReason, type Served } from '../served.ts';
+import { servedCache } from '../statistics/cache-document.ts';
+import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from '../statistics/routes.ts';
+import { targetsRoute } from '../targets.ts';
+import { availableCount, cacheCount, downCount, sharedValues } from '../totals.ts';
+import { webUiRoutes } from '../web-ui/routes.ts';
+
+const GROUPS_SETTLE_MS = 1000;
+
+/** Returns the data routes. The busiest come first, because Express tries them in order. */
+export function createRoutes(served: Served): readonly Route[] {
+  const { identity, states, combined, peering } = served;
+  const boot = identity.startedMs.toString(36);
+  const settleMs = (): number => served.settings().monitor.healthFlushIntervalMs;
+  /** Caches a body until the state of a cache changes. */
+  const stateBody = (build: BodySource['build'], revision = () => states.revision): CachedResponse => {
+    // Thresholds can change a delivery service without a new verdict, but never without an event.
+    const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
+    return new CachedResponse({ urgent, revision, build, settleMs, boot });
+  };
+  const values = sharedValues(served);
+  const crStatesBody = (view: CrStatesView): CachedResponse => {
+    const writer = new CrStatesWriter(view);
+    return stateBody(() => writer.write());
+  };
+  // Traffic Router cannot use the CrConfig of a CDN file, so no client lags behind its names.
+  const views = crStatesViews(states, combined, served.groups, () =>
+    served.snapshot()?.monitoring.isFromFile ? [] : served.snapshots.moves.newNames,
+  );
+  const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
+  const crStates = (query: Query): ResponseBody =>
+    (query.has('raw') ? raw : query.has('local') && served.groups !== null ? local : all).current();
+  const statusesBody = stateBody(
+    () =>
+      encodeInSlices(
+        cacheStatusParts(
+          states.configured,
+          (state) => shownValues(served, state),
+          (state) => marksOf(served, state),
+        ),
+      ),
+    () => states.revision + (served.groups?.values.revision ?? 0),
+  );
+  const events = new CachedResponse({
+    urgent: () => served.events.revision,
+    revision: () => served.events.revision,
+    build: () => eventLog(served.events.newestFirst),
+    settleMs,
+    boot,
+  });
+  const groupsBody = (caches: () => readonly CacheState[]): CachedResponse =>
+    new CachedResponse({
+      urgent: () => states.pollersRevision,
+      // The ages keep growing, so the document is rebuilt once a second, however many clients request it.
+      revision: () => Date.now(),
+      build: () => {
+        const nowMs = Date.now();
+        const { view, groupOf } = served.groupsView(nowMs);
+        const isUnknown = (cache: CacheName): boolean => served.groups?.isUnknown(cache) ?? false;
+        return monitorGroups(
+          withContacts(view, served),
+          caches(),
+          groupOf,
+          served.monitorName(),
+          nowMs,
+          isUnknown,
+        );
+      },
+      settleMs: () => GROUPS_SETTLE_MS,
+      boot,
+    });
+  const groups = { whole: groupsBody(() => states.sorted), brief: groupsBody(() => []) };
+  const documents = snapshotBodies(boot);
+
+  const text = (path: string, contentType: string, body: () => string): Route => ({
+    path,
+    answer: () => ({ status: 200, contentType, body: body() }),
+  });
+  const number = (path: string, body: () => string): Route => text(path, 'application/json', body);
+
+  const peerStatesOf =
+    (peers: () => readonly PeerState<string>[]): Route['answer'] =>
+    ({ query, argument }) => {
+      const typeOf = (name: CacheName) => states.get(name)?.monitored.type;
+      return peerStates(query, argument, { peers: peers(), typeOf, nowMs: Date.now() });
+    };
+
+  return [
+    {
+      path: '/publish/CrStates',
+      isUrgent: true,
+      answer: ({ query }) => {
+        // This monitor's own verdicts need no quorum.
+        if (query.has('raw')) return json(crStates(query));
+        const problem = query.has('local') ? peering.quorumProblem() : noVerdictsReason(served);
+        return problem === null ? json(crStates(query)) : unavailable(problem);
+      },
+    },
+    { path: '/publish/CrConfig', isUrgent: true, answer: () => crConfig(served, documents) },
+    cacheHealthRoute(served),
+    ...statisticsRoutes(statisticsOf(served)),
+    { path: '/publish/PeerStates', answer: peerStatesOf(() => peering.states.sorted) },
+    {
+      path: '/publish/DistributedPeerStates',
+      answer: peerStatesOf(() => served.groups?.states.sorted ?? []),
+    },
+    { path: '/publish/EventLog', answer: () => json(events.current()) },
+    number('/publish/Stats', () =>
+      processStats(identity, processState(served), states.sorted, peering.states.sorted),
+    ),
+    number('/publish/ConfigDoc', () => {
+      const { cdn, usingDummyTo } = served.trafficOps();
+      const { ops } = served.settings();
+      return configDoc(ops, cdn ?? ops.cdnName, usingDummyTo);
+    }),
+    { path: '/api/cache-statuses', answer: () => json(statusesBody.current()) },
+    number('/api/cache-count', () => cacheCount(states.sorted)),
+    number('/api/cache-available-count', () => availableCount(states.sorted)),
+    number('/api/cache-down-count', () => downCount(states.sorted)),
+    number('/api/bandwidth-kbps', () => values.bandwidthKbps()),
+    number('/api/bandwidth-capacity-kbps', () => values.goCapacityKbps()),
+    text('/api/version', 'text/plain', () => versionText(identity)),
+    text('/api/traffic-ops-uri', 'text/uri-list', () => withoutCredentials(served.settings().ops.url)),
+    { path: '/api/monitor-config', answer: () => json(documents.monitoring(requireSnapshot(served))) },
+    number('/api/crconfig-history', () => JSON.stringify(served.history())),
+    {
+      path: '/api/monitor-groups',
+      isUngated: true,
+      answer: ({ query }) => json((query.has('brief') ? groups.brief : groups.whole).current()),
+    },
+    {
+      path: SECOND_OPINION_ROUTE,
+      isUrgent: true,
+      isUngated: true,
+      answer: ({ query }) => secondOpinionReply(query, served.secondOpinions),
+    },
+    {
+      path: OBSERVATIONS_ROUTE,
+      isUrgent: true,
+      isUngated: true,
+      answer: ({ query }) => queueReport(() => observationsReply(query, served.groups)),
+    },
+    snapshotStateRoute(served),
+    targetsRoute(served),
+    ...valuesRoutes(served, 'main'),
+    ...webUiRoutes(served, values),
+    apiDescriptionRoute(boot),
+  ];
+}
+
+/** Returns the only data routes of the site port. */
+export const createSiteRoutes = (served: Served): readonly Route[] => [
+  {
+    path: OBSERVATIONS_ROUTE,
+    isUrgent: true,
+    isUngated: true,
+    answer: ({ query }) =>
+      queueReport(() => observationsReply(query, served.groups, { site: { split: '', cursorOf: '' } })),
+  },
+  snapshotStateRoute(served),
+  siteStatisticsRoute(statisticsOf(served)),
+  ...valuesRoutes(served, 'site'),
+];
+
+const statisticsOf = (served: Served): StatisticsServed => ({
+  statistics: served.statistics,
+  caches: () => served.combined.sorted.map((cache) => servedCache(cache.state, cache.isAvailable)),
+  lagMs: () => {
+    const { statBufferIntervalMs, statFlushIntervalMs } = served.settings().monitor;
+    return statBufferIntervalMs + statFlushIntervalMs;
+  },
+  boot: served.identity.startedMs.toString(36),
+  self: () => monitorName(served.monitorName()),
+  cdn: () => cdnName(served.trafficOps().cdn ?? served.settings().ops.cdnName),
+  others: served.otherMonitors,
+});
+
+/** Caches the bodies of the Traffic Ops documents until a new snapshot replaces them. */
+function snapshotBodies(boot: string) {
+  const cached = <D extends object>(prepare: (document: D, etag: string) => ResponseBody) => {
+    const bodies = new WeakMap<D, ResponseBody>();
+    let version = 0;
+    return (document: D): ResponseBody => {
+      const body = bodies.get(document) ?? prepare(document, `W/"${boot}-${++version}"`);
+      bodies.set(document, body);
+      return body;
+    };
+  };
+  const crConfigBody = cached<Snapshot['crConfig']>(({ document }, etag) => documentBody(document, etag));
+  const monitoringBody = cached<Snapshot['monitoring']>((config, etag) =>
+    pendingBody(encodeInSlices(monitorConfigParts(config)), etag),
+  );
+  return {
+    crConfig: (snapshot: Snapshot) => crConfigBody(snapshot.crConfig),
+    monitoring: (snapshot: Snapshot) => monitoringBody(snapshot.monitoring),
+  };
+}
+
+/**
+ * Serves the bytes from Traffic Ops unchanged. `Age` is the time since they were last accepted, if that is
+ * known.
+ */
+function crConfig(served: Served, documents: ReturnType<typeof snapshotBodies>): Reply {
+  const snapshot = requireSnapshot(served);
+  const { acceptedAt } = served.trafficOps();
+  const age =
+    acceptedAt === null ? {} : { Age: String(Math.max(0, Math.round((Date.now() - acceptedAt) / 1000))) };
+  return json(documents.crConfig(snapshot), age);
+}
+
+function requireSnapshot({ snapshot }: Served): Snapshot {
+  const current = snapshot();
+  if (current === null) throw new Error('no snapshot has been accepted yet');
+  return current;
+}
+
+function processState(served: Served): Parameters<typeof processStats>[1] {
+  const { heapUsed, heapTotal, rss } = process.memoryUsage();
+  const uptimeMs = Date.now() - served.identity.startedMs;
+  const { lastMs, totalMs } = served.garbageCollection();
+  return {
+    collectedMs: lastMs,
+    collectingShare: uptimeMs > 0 ? Math.min(1, totalMs / uptimeMs) : 0,
+    nowMs: Date.now(),
+    uptimeSeconds: uptimeMs / 1000,
+    heapUsedBytes: heapUsed,
+    heapTotalBytes: heapTotal,
+    residentBytes: rss,
+    freeMemoryBytes: os.freemem(),
+    errors: served.errors(),
+    polls: served.states.polls,
+    targetIntervalMs: served.healthIntervalMs(),
+    activeResources: process.getActiveResourcesInfo().length,
+  };
+}

@@ -1,0 +1,111 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { cachegroupName } from '../../../common/ids.ts';
+import type { TrafficMonitorGroup } from '../../api/v1alpha1/trafficmonitorgroup.ts';
+import { GROUPS } from '../../kube/kinds.ts';
+import { cdnOnFake } from '../testing/cdn-on-fake.ts';
+import { pathOf } from '../testing/groups-on-fake.ts';
+import { StatusController } from './status-controller.ts';
+
+async function reporting(t: TestContext, sites?: Parameters<typeof cdnOnFake>[1]) {
+  const ground = await cdnOnFake(t, sites);
+  const { server, context, cdns } = ground;
+  const groups = { resultOf: () => ({ version: '', error: null, wait: null, stall: null }) };
+  const controller = new StatusController(context, cdns, groups);
+  const reconcile = (name: string) => controller.reconcile(`cdn/${name}`, t.signal);
+  /** Returns the status on the API server. The watch never reports it. */
+  const report = async (name: string) => {
+    await reconcile(name);
+    return (server.objects.get(pathOf(GROUPS), name) as TrafficMonitorGroup).status ?? assert.fail(name);
+  };
+  const writes = (): number => server.requests.filter(({ path }) => path.endsWith('/status')).length;
+  return { ...ground, reconcile, report, writes };
+}
+
+test('the status of a healthy group has its cachegroups and members', async (t) => {
+  const { report } = await reporting(t);
+  const { cachegroups, appliedMembers, onDuty, conditions } = await report('a');
+  assert.deepEqual([cachegroups, appliedMembers, onDuty], [['cg-a'], '1/1', true]);
+  assert.equal(conditions?.find(({ type }) => type === 'Available')?.status, 'True');
+});
+
+test('an unchanged status is not written or announced again, even before the watch reports it', async (t) => {
+  const { report, pass, writes, events } = await reporting(t);
+  await report('a');
+  events.length = 0;
+  await pass(1, ['a', 'b']);
+  await report('a');
+  assert.deepEqual([writes(), events], [1, []]);
+});
+
+test('a status that could not be written is written by the next reconcile', async (t) => {
+  const { server, report, events } = await reporting(t);
+  server.fault = ({ path }) => (path.endsWith('/status') ? { kind: 'status', code: 403 } : null);
+  await assert.rejects(report('a'));
+  assert.deepEqual(events, []);
+  server.fault = () => null;
+  assert.deepEqual((await report('a')).cachegroups, ['cg-a']);
+});
+
+test('a failover shows in the status of both groups, and in an event', async (t) => {
+  const { report, pass, events } = await reporting(t);
+  await report('a');
+  await pass(15, ['b']);
+  const [silent, target] = [await report('a'), await report('b')];
+  const failovers = [{ cachegroup: 'cg-a', home: 'a', standIn: 'b' }];
+  assert.deepEqual([silent.onDuty, silent.members?.[0]?.live, silent.failovers], [false, false, failovers]);
+  assert.deepEqual(
+    [target.onDuty, target.cachegroups, target.failovers],
+    [true, ['cg-a', 'cg-b'], failovers],
+  );
+  assert.match(events.join('\n'), /^Available is False/m);
+});
+
+test('a changed spec is not reported until it is planned', async (t) => {
+  const { want, context, cdns, reconcile, report, writes } = await reporting(t);
+  await report('a');
+  const group = context.cluster.groups.get('cdn/a') ?? assert.fail();
+  want('a', group.spec);
+  const changed = context.cluster.groups.get('cdn/a') ?? assert.fail();
+  Object.assign(changed.metadata, { generation: 9 });
+  await reconcile('a');
+  assert.equal(writes(), 1);
+  await cdns.reconcile(group.spec.cdn);
+  assert.equal((await report('a')).observedGeneration, 9);
+});
+
+test('the status of a deleted group is no error, and does not reach a new group of its name', async (t) => {
+  const { server, reconcile, events } = await reporting(t);
+  server.objects.remove(pathOf(GROUPS), 'a');
+  await reconcile('a');
+  server.objects.put(pathOf(GROUPS), { metadata: { name: 'a', namespace: 'cdn' } });
+  await reconcile('a');
+  assert.equal((server.objects.get(pathOf(GROUPS), 'a') as TrafficMonitorGroup).status, undefined);
+  assert.deepEqual(events, []);
+});
+
+test('without a site, the status says nothing about sites', async (t) => {
+  const { site, conditions = [] } = await (await reporting(t)).report('a');
+  assert.deepEqual([site, conditions.filter(({ type }) => type === 'SitesReachable')], [undefined, []]);
+});
+
+test('a site plans only its share, and a claim beyond it is explained but is no problem', async (t) => {
+  const { plan, want, pass, report } = await reporting(t, { own: 'cg-a', listed: ['cg-a', 'cg-b'] });
+  const location = cachegroupName('cg-b');
+  want('b', { replicas: 1, location, cacheGroups: [location] });
+  await pass(1, ['a', 'b']);
+  assert.deepEqual(Object.fromEntries(plan()?.plan.owners ?? []), { 'cg-a': 'a' });
+  const { site, conditions = [] } = await report('b');
+  const condition = (wanted: string) => conditions.find(({ type }) => type === wanted) ?? assert.fail(wanted);
+  assert.deepEqual([site?.name, site?.listed, site?.cachegroupCount], ['cg-a', true, 1]);
+  assert.equal(condition('Degraded').status, 'False');
+  assert.match(condition('CoverageComplete').message, /do not apply to cachegroups of other sites: cg-b; /);
+});
+
+test('a site that is not listed has no cachegroups, and is healthy', async (t) => {
+  const { report } = await reporting(t, { own: 'cg-a', listed: ['cg-b'] });
+  const { site, cachegroups, revision = 0, conditions = [] } = await report('a');
+  const statusOf = (wanted: string) => conditions.find(({ type }) => type === wanted)?.status;
+  assert.deepEqual([site?.listed, cachegroups, revision > 0], [false, [], true]);
+  assert.deepEqual(['Degraded', 'Stalled', 'CoverageComplete'].map(statusOf), ['False', 'False', 'True']);
+});
