@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import net from 'node:net';
 import { it, type TestContext } from 'node:test';
 import { cachegroupName, cacheName, monitorName, profileName } from '../common/ids.ts';
+import type { MonitorContext } from './fleet/context.ts';
 import { HEALTHY } from './health/cause.ts';
 import { createLogs } from './log/logs.ts';
 import { Monitoring, type ReceivedSnapshot } from './monitoring.ts';
@@ -18,27 +19,24 @@ const used = settings({}, { distributedPolling: true, statPolling: false, shortH
 /** A distributed monitor whose connections are all refused. It stops with the test. */
 function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
   t.mock.method(net, 'connect', refused);
-  const monitoring = new Monitoring({
-    identity: {
-      version: '1',
-      gitRevision: '',
-      buildTimestamp: '',
-      program: '',
-      directory: '/',
-      startedMs: 0,
-    },
+  const context: MonitorContext = {
+    self,
+    userAgent: '',
+    startedMs: 0,
     settings: () => used,
     secureContext: undefined,
-    fetchSnapshot: () => {},
+    siteFiles: null,
     logs: createLogs(used.monitor.logs, { onDropped: ignore }),
-    statistics: new Statistics(self, ignore),
-    notReadyReason: () => null,
-    trafficOpsProblem: () => null,
-    trafficOpsReach: () => ({ trafficOpsProblem: null, isSnapshotRejected: false, triedSettings: null }),
-    onEvent: ignore,
     notifyPeers: ignore,
+    onEvent: ignore,
     onError: (_component, message) => errors.push(message),
     onFault: (error) => assert.fail(String(error)),
+  };
+  const monitoring = new Monitoring(context, {
+    version: '1',
+    statistics: new Statistics(self, ignore),
+    fetchSnapshot: ignore,
+    ownReport: assert.fail,
   });
   t.after(() => monitoring.stop());
   return monitoring;

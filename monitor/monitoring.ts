@@ -2,43 +2,53 @@ import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts'
 import type { Family } from '../common/snapshot/polling-protocols.ts';
 import { systemTimers } from '../common/time.ts';
 import { shortHostname } from './config/settings.ts';
+import type { MonitorContext, MonitorParts, OwnReport } from './fleet/context.ts';
 import { DistributedMode } from './fleet/distributed-mode.ts';
-import { ExtraPolls } from './fleet/extra-polls.ts';
+import type { ExtraPolls } from './fleet/extra-polls.ts';
 import { Links } from './fleet/links/links.ts';
-import { Peering } from './fleet/peering/peering.ts';
+import type { Peering } from './fleet/peering/peering.ts';
 import { MissingAssignmentError, markFarTargets } from './fleet/plans/group-plan.ts';
+import type { Plan } from './fleet/plans/plan.ts';
 import { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
 import { sampleTrial } from './fleet/snapshot-sync/trial-polls.ts';
 import { CacheStates } from './health/cache-states.ts';
-import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
 import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { MonitorNews } from './history/recording/monitor-news.ts';
-import type { MonitoringOptions } from './monitoring-options.ts';
-import { CombinedStates } from './peers/combined-states.ts';
+import type { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
 import { HoldFile } from './pipeline/hold-file.ts';
 import { familiesOfHost } from './pipeline/host-families.ts';
-import { PollProcessor } from './pipeline/poll-processor.ts';
+import type { PollProcessor } from './pipeline/poll-processor.ts';
 import { ProtectionLoop } from './pipeline/protection-loop.ts';
-import { type Plan, type PlanInput, planMonitoring } from './plan.ts';
+import { type PlanInput, planMonitoring } from './plan.ts';
 import { EventLoopStalls } from './poll/event-loop-stalls.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
-import { formatUserAgent } from './serve/identity.ts';
 import type { ServedGroupsView } from './serve/served.ts';
+import type { Statistics } from './stats/statistics.ts';
 import { growIfLarge, scheduleGc } from './v8-tuning.ts';
+import { newCombinedStates, newExtraPolls, newPeering, newPolling } from './wiring.ts';
 
 /** A snapshot, with the parts of its documents that a plan needs. */
 export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
 
+export interface MonitoringOptions {
+  readonly version: string;
+  readonly statistics: Statistics;
+  readonly ownReport: () => OwnReport;
+  /** Asks Traffic Ops early. */
+  readonly fetchSnapshot: () => void;
+}
+
 const NONE: ReadonlySet<CacheName> = new Set();
 
 /** Connects poll → parse → health → peers, and applies each snapshot to them in one step. */
-export class Monitoring {
+export class Monitoring implements MonitorParts {
+  readonly statistics: Statistics;
   readonly polling: PollProcessor;
   readonly states: CacheStates;
   readonly peering: Peering;
@@ -58,136 +68,55 @@ export class Monitoring {
   /** Measured only in distributed mode. */
   readonly stalls = new EventLoopStalls(systemTimers);
   readonly #gate: ReadinessGate;
-  readonly #options: MonitoringOptions;
+  readonly #context: MonitorContext;
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
   /** The latest snapshot received. In distributed mode it is applied only once an assignment exists. */
   #latest: ReceivedSnapshot | null = null;
   #warned: ReadonlySet<string> = new Set();
   #isStopped = false;
 
-  constructor(options: MonitoringOptions) {
-    this.#options = options;
-    const { statistics, settings, secureContext, logs, onEvent, onFault } = options;
-    const { statPolling, distributedPolling } = settings().monitor;
-    const { self } = this;
-    const userAgent = formatUserAgent(options.identity);
-    const { siteFiles } = options;
+  constructor(context: MonitorContext, { version, statistics, ownReport, fetchSnapshot }: MonitoringOptions) {
+    const { self, userAgent, startedMs, settings, siteFiles, logs, onEvent, onFault } = context;
+    this.#context = context;
+    this.statistics = statistics;
     this.links = new Links({ self, userAgent, sitePem: siteFiles ? () => siteFiles.current.pem : undefined });
-    // A monitor that polled this one while the gate is closed would only get a 503.
-    const notifyPeers = (): void => {
-      if (this.gateClosedReason('local') === null) options.notifyPeers();
-    };
     this.states = new CacheStates(
       onEvent,
       (state, timeMs) => this.combined.localChanged(state, timeMs),
       () => this.#gate.update(),
       () => this.peering.waitingReason() === null && (this.distributed?.hasAskedGroups ?? true),
     );
-    const snapshots = this.#newSync(userAgent, notifyPeers);
-    this.snapshots = snapshots;
-    this.peering = new Peering({
-      snapshots,
-      userAgent,
-      seed: `${self} peer`,
-      sendsReports: (peer) => this.distributed?.isOlder(peer) === false,
-      onEvent,
-      onChange: (change, timeMs) => {
-        const caches = this.distributed === null ? [] : change.caches;
-        const before = caches.map((cache) => this.#flagsOf(cache));
-        this.combined.peersChanged(change, timeMs);
-        // Older groups may poll any member for the verdicts of the whole group.
-        if (caches.some((cache, index) => this.#flagsOf(cache) !== before[index])) notifyPeers();
-      },
-      onResult: (polled) => {
-        const stays = polled.outcome.kind === 'answer' ? polled.outcome.answer.stays : undefined;
-        if (stays !== undefined) this.combined.reviewMinimums(polled.endMs, stays);
-        this.distributed?.memberPolled(polled);
-      },
-      onCaches: (peer, caches, timeMs, sentMs) => {
-        this.states.adoptHoldsOf(caches);
-        this.distributed?.memberReported(peer, caches, timeMs, sentMs);
-      },
-      onEtag: (peer, etag, timeMs) => {
-        // In distributed mode, reports have the start and the version.
-        if (this.distributed === null) this.causes.starts.receiveEtag(peer, etag, timeMs);
-      },
-      onNews: this.news.read,
-      onFault,
-    });
-    this.combined = new CombinedStates({
-      peers: this.peering.states,
-      deliveryServices: statPolling ? statistics.services : new DeliveryServiceStates(onEvent),
-      isDistributed: distributedPolling,
-      onEvent,
-      onChange: (cache, timeMs) => this.history.cacheChanged(cache, this.peering.states.available, timeMs),
-      endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
-    });
+    this.snapshots = this.#newSync(fetchSnapshot);
+    this.peering = newPeering(context, this);
+    this.combined = newCombinedStates(context, this);
     const holdFile = new HoldFile(() => settings().monitor.tmConfigBackupFile, logs.for('poll'));
     this.protectionLoop = new ProtectionLoop(this.states, this.combined, holdFile);
-    this.distributed = distributedPolling
-      ? new DistributedMode({
-          ...options,
-          self,
-          userAgent,
-          links: this.links,
-          snapshots,
-          startedMs: options.identity.startedMs,
-          states: this.states,
-          minimums: this.combined,
-          members: this.peering.states,
-          cdn: () => this.#latest?.snapshot.cdn ?? null,
-          reach: () => ({ ...options.trafficOpsReach(), lostFamily: this.lostFamily() }),
-          stretch: () => this.stalls.stretch,
-          sendPoll: (poll, done) => this.extraPolls.send(poll, done),
-          checksOf: (cache) => this.extraPolls.checksOf(cache),
-          pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
-          onNews: this.news.read,
-          onAssignment: () => this.#applyAgain(),
-          onStatuses: () => this.#applyAgain(),
-          onProgress: () => this.#gate.update(),
-          onOwnershipChange: () => this.#updateOwnership(),
-        })
-      : null;
-    const { startedMs, version } = options.identity;
+    this.distributed = settings().monitor.distributedPolling ? this.#newDistributed(ownReport) : null;
     this.causes = new CauseRecorder({
       own: { name: self, startedMs, version, site: settings().monitor.site?.name ?? '' },
       add: (change) => this.history.log.add(change),
       distributed: this.distributed,
       onFault,
     });
-    this.polling = new PollProcessor({
-      userAgent,
-      secureContext,
-      seed: self,
-      states: this.states,
-      statistics,
-      review: this.distributed?.review ?? null,
-      notifyPeers,
-      onError: (message) => options.onError('poll', message),
-      onWarning: (message) => logs.for('config').warning(message),
-      onFault,
-    });
-    this.extraPolls = new ExtraPolls({
-      userAgent,
-      secureContext,
-      gzip: this.polling.gzip,
-      stalls: this.stalls,
-      onFault,
-      cutOffReason: () => this.distributed?.cutOffReason ?? null,
-      pathTo: (cache) => this.distributed?.review?.pathTo(cache),
-      cacheNamed: (cache) => this.states.get(cache)?.monitored,
-    });
+    this.polling = newPolling(context, this);
+    this.extraPolls = newExtraPolls(context, this);
     this.#gate = new ReadinessGate(
       this.states,
-      () => this.peering.waitingReason() ?? this.distributed?.waitingReason() ?? snapshots.waitingReason(),
+      () =>
+        this.peering.waitingReason() ?? this.distributed?.waitingReason() ?? this.snapshots.waitingReason(),
       () => this.distributed?.cutOffReason ?? null,
-      notifyPeers,
+      () => this.notifyPeers(),
     );
+  }
+
+  /** It does nothing while the gate is closed, because a monitor that polled this one would only get a 503. */
+  notifyPeers(): void {
+    if (this.gateClosedReason('local') === null) this.#context.notifyPeers();
   }
 
   /** The name of this monitor. */
   get self(): MonitorName {
-    return monitorName(shortHostname(this.#options.settings()));
+    return monitorName(shortHostname(this.#context.settings()));
   }
 
   /** The plan in force, or null if there is none yet. */
@@ -207,7 +136,7 @@ export class Monitoring {
     if (plan === null) return;
     const warnings = [...plan.warnings, ...this.#apply(plan)];
     scheduleGc();
-    const log = this.#options.logs.for('config');
+    const log = this.#context.logs.for('config');
     // A warning is logged when it appears, not with every snapshot that still has the problem.
     for (const warning of warnings) if (!this.#warned.has(warning)) log.warning(warning);
     this.#warned = new Set(warnings);
@@ -230,7 +159,7 @@ export class Monitoring {
     return lostFamily(
       this.states.sorted,
       this.combined,
-      this.#options.settings().monitor.cachePollingProtocol,
+      this.#context.settings().monitor.cachePollingProtocol,
     );
   }
 
@@ -283,8 +212,8 @@ export class Monitoring {
     await this.protectionLoop.stop();
   }
 
-  #newSync(userAgent: string, notifyPeers: () => void): SnapshotSync {
-    const { settings, secureContext, logs, fetchSnapshot, onFault } = this.#options;
+  #newSync(fetchSnapshot: () => void): SnapshotSync {
+    const { settings, secureContext, logs, userAgent, onFault } = this.#context;
     const { site, distributedPolling: isDistributed } = settings().monitor;
     const { links, states, stalls } = this;
     return new SnapshotSync({
@@ -292,21 +221,26 @@ export class Monitoring {
       self: site ? `${site.name}/${this.self}` : this.self,
       trySample: sampleTrial({ userAgent, secureContext, stalls, settings: () => settings().monitor }),
       awaitsAssignment: () => this.distributed?.sources.waitingReason != null,
-      reportedDateMs: () => this.distributed?.verdicts.statuses.origin?.dateMs,
+      reportedDateMs: () => this.distributed?.reports.statuses.origin?.dateMs,
       pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
       stretch: () => stalls.stretch,
       onChange: () => this.#applyAgain(),
       onMoved: () => {
         this.peering.dropOutdated();
-        notifyPeers();
+        this.notifyPeers();
       },
       onProgress: () => this.#gate.update(),
     });
   }
 
-  #flagsOf(cache: CacheName): string {
-    const { isAvailable, ipv4Available, ipv6Available } = this.combined.get(cache)?.agreed ?? {};
-    return `${isAvailable} ${ipv4Available} ${ipv6Available}`;
+  #newDistributed(ownReport: () => OwnReport): DistributedMode {
+    return new DistributedMode(this.#context, this, {
+      cdn: () => this.#latest?.snapshot.cdn ?? null,
+      ownReport,
+      onPlanChange: () => this.#applyAgain(),
+      onOwnershipChange: () => this.#updateOwnership(),
+      onProgress: () => this.#gate.update(),
+    });
   }
 
   get #polledElsewhere(): ReadonlySet<CacheName> {
@@ -316,13 +250,13 @@ export class Monitoring {
   /** Returns null while there is no snapshot, or no usable assignment. */
   #plan(): Plan | null {
     if (this.#latest === null) return null;
-    const { settings, onError } = this.#options;
+    const { settings, onError } = this.#context;
     try {
       const { snapshot } = this.#latest;
       const followed = this.snapshots.follow(snapshot);
       const plan = planMonitoring({
         ...this.#latest,
-        snapshot: this.distributed?.verdicts.statuses.apply(followed) ?? followed,
+        snapshot: this.distributed?.reports.statuses.apply(followed) ?? followed,
         settings: settings().monitor,
         self: this.self,
         hostFamilies: familiesOfHost(),
@@ -375,7 +309,7 @@ export class Monitoring {
     try {
       this.applyLatest();
     } catch (error) {
-      this.#options.onFault(error);
+      this.#context.onFault(error);
     }
   }
 

@@ -5,21 +5,14 @@ import type { Snapshot } from '../common/snapshot/monitoring.ts';
 import type { Family } from '../common/snapshot/polling-protocols.ts';
 import type { MonitorSettings } from './config/settings.ts';
 import { planPeers } from './fleet/links/peer-targets.ts';
-import type { PeeringConfig } from './fleet/peering/peering.ts';
-import {
-  type AssignmentState,
-  type GroupPlan,
-  markFarCaches,
-  markFarTargets,
-  planGroups,
-} from './fleet/plans/group-plan.ts';
-import { planVerdicts, type VerdictsPlan } from './fleet/plans/verdicts-plan.ts';
-import { type CachePlan, missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
+import { type AssignmentState, markFarCaches, markFarTargets, planGroups } from './fleet/plans/group-plan.ts';
+import type { Plan } from './fleet/plans/plan.ts';
+import { planVerdicts } from './fleet/plans/verdicts-plan.ts';
+import { missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
 import { parameterWarnings } from './pipeline/parameter-warnings.ts';
 import { sharedUrlWarnings } from './pipeline/shared-url-warnings.ts';
 import { slipWarnings } from './pipeline/slip-warnings.ts';
 import { unusableLimitWarnings } from './pipeline/unusable-limits.ts';
-import type { PollTarget } from './poll/poll-targets.ts';
 import { pollingParameters } from './poll/polling-parameters.ts';
 
 export interface PlanInput {
@@ -32,19 +25,6 @@ export interface PlanInput {
   readonly hostFamilies: ReadonlySet<Family>;
   /** The assignment document, or null in legacy mode. */
   readonly assignment: AssignmentState | null;
-}
-
-/** Everything that the monitor derives from one snapshot. */
-export interface Plan {
-  readonly snapshot: Snapshot;
-  readonly caches: CachePlan;
-  /** The polls of the whole CDN. Do not keep this list: it is large, and a group needs only its own share. */
-  readonly targets: readonly PollTarget[];
-  readonly peers: PeeringConfig;
-  /** The groups, or null in legacy mode. */
-  readonly groups: (GroupPlan & { readonly verdicts: VerdictsPlan }) | null;
-  /** Problems in Traffic Ops, the settings or the assignment that an administrator should correct. */
-  readonly warnings: readonly string[];
 }
 
 /**

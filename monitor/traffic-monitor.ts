@@ -6,6 +6,7 @@ import { checkReplacement } from '../common/traffic-ops/client-certificate.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { cdnFileName, keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
+import type { MonitorContext } from './fleet/context.ts';
 import { CertificateFiles } from './fleet/sites/certificate-files.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import type { MonitorLogs } from './log/logs.ts';
@@ -31,6 +32,8 @@ export class TrafficMonitor {
   readonly #logs: MonitorLogs;
   readonly #events: EventRing;
   readonly #eventStream: EventStream;
+  readonly #notifications = new ChangeNotifications();
+  readonly #siteNotifications = new ChangeNotifications(undefined, SITE_RECENT_MS);
   readonly #credentials: CredentialFiles;
   readonly #authorities: CacheAuthorities;
   /** Null without the key `site`. */
@@ -57,49 +60,8 @@ export class TrafficMonitor {
         log: logs.for('groups'),
         onChange: ({ pem }) => this.#serving.renewSiteCertificate(pem),
       });
-    const notifications = new ChangeNotifications();
-    const siteNotifications = new ChangeNotifications(undefined, SITE_RECENT_MS);
-    const onEvent = (event: AvailabilityEvent): void => this.#publish(event);
-    const onError = (component: string, message: string): void => this.#error(component, message);
-    const onFault = (error: unknown): void => this.reportUnexpected(error);
-    const statistics = new Statistics(
-      monitorName(shortHostname(settings)),
-      onEvent,
-      getHeapStatistics().heap_size_limit * HISTORY_HEAP_SHARE,
-    );
-    this.monitoring = new Monitoring({
-      identity,
-      settings: () => this.#settings,
-      secureContext: () => this.#authorities.context,
-      logs,
-      statistics,
-      notReadyReason: () => this.notReadyReason(),
-      // The last report omits the problem, because an older version in the same pod would leave it in the Lease.
-      trafficOpsProblem: () => (this.#isDraining ? null : this.#snapshots.feed.status.lastingProblem),
-      trafficOpsReach: () => this.#snapshots.reach,
-      fetchSnapshot: () => this.#snapshots.feed.pollSoon(),
-      onEvent,
-      siteFiles: this.#siteFiles,
-      notifyPeers: () => {
-        notifications.publish();
-        siteNotifications.publish();
-      },
-      onError,
-      onFault,
-    });
-    const sync = this.monitoring.snapshots;
-    this.#snapshots = new Snapshots({
-      settings: () => this.#settings,
-      userAgent: formatUserAgent(identity),
-      log: logs.for(cdnFileName(settings.ops) === null ? 'traffic-ops' : 'cdn-file'),
-      trials: {
-        trial: (changes, signal) => sync.trial.run(changes, signal),
-        needsNewSettings: (changes, signal) => sync.trial.needsNewSettings(changes, signal),
-        isReleased: (id) => sync.isReleased(id),
-      },
-      onSnapshot: (received) => this.monitoring.receive(received),
-      onFeedEvent: (event) => this.monitoring.causes.feedEvent(event),
-    });
+    this.monitoring = this.#newMonitoring(identity);
+    this.#snapshots = this.#newSnapshots(identity);
     this.#credentials = new CredentialFiles({
       inUse: () => this.#settings.ops,
       onChange: (ops) => {
@@ -108,22 +70,7 @@ export class TrafficMonitor {
       },
       log: logs.for('traffic-ops'),
     });
-    const siteFiles = this.#siteFiles;
-    this.#serving = new Serving({
-      links: this.monitoring.links,
-      isShortOfCpu: () => this.monitoring.stalls.stretch > 1,
-      sitePem: siteFiles === null ? undefined : () => siteFiles.current.pem,
-      served: this.#served(identity, statistics),
-      events: this.#eventStream,
-      notifications,
-      siteNotifications,
-      news: () => this.monitoring.news.write(),
-      counters: this.monitoring.polling.counters,
-      logs,
-      gateClosedReason: (scope) => this.monitoring.gateClosedReason(scope),
-      notReadyReason: () => this.notReadyReason(),
-      onError: (message) => onError('serve', message),
-    });
+    this.#serving = this.#newServing(identity);
   }
 
   /** Starts serving; data routes answer 503 until the caches are known. Throws if it cannot listen. */
@@ -214,11 +161,77 @@ export class TrafficMonitor {
     return this.#settings.monitor.drainMs;
   }
 
+  #newSnapshots(identity: Identity): Snapshots {
+    const sync = this.monitoring.snapshots;
+    return new Snapshots({
+      settings: () => this.#settings,
+      userAgent: formatUserAgent(identity),
+      log: this.#logs.for(cdnFileName(this.#settings.ops) === null ? 'traffic-ops' : 'cdn-file'),
+      trials: {
+        trial: (changes, signal) => sync.trial.run(changes, signal),
+        needsNewSettings: (changes, signal) => sync.trial.needsNewSettings(changes, signal),
+        isReleased: (id) => sync.isReleased(id),
+      },
+      onSnapshot: (received) => this.monitoring.receive(received),
+      onFeedEvent: (event) => this.monitoring.causes.feedEvent(event),
+    });
+  }
+
+  #newMonitoring(identity: Identity): Monitoring {
+    const context: MonitorContext = {
+      self: monitorName(shortHostname(this.#settings)),
+      userAgent: formatUserAgent(identity),
+      startedMs: identity.startedMs,
+      settings: () => this.#settings,
+      secureContext: () => this.#authorities.context,
+      siteFiles: this.#siteFiles,
+      logs: this.#logs,
+      notifyPeers: () => {
+        this.#notifications.publish();
+        this.#siteNotifications.publish();
+      },
+      onEvent: (event) => this.#publish(event),
+      onError: (component, message) => this.#error(component, message),
+      onFault: (error) => this.reportUnexpected(error),
+    };
+    const historyBytes = getHeapStatistics().heap_size_limit * HISTORY_HEAP_SHARE;
+    return new Monitoring(context, {
+      version: identity.version,
+      statistics: new Statistics(context.self, context.onEvent, historyBytes),
+      fetchSnapshot: () => this.#snapshots.feed.pollSoon(),
+      ownReport: () => ({
+        notReadyReason: this.notReadyReason(),
+        // The last report omits the problem, because an older version in the same pod would leave it in the Lease.
+        trafficOpsProblem: this.#isDraining ? null : this.#snapshots.feed.status.lastingProblem,
+        reach: { ...this.#snapshots.reach, lostFamily: this.monitoring.lostFamily() },
+      }),
+    });
+  }
+
+  #newServing(identity: Identity): Serving {
+    const siteFiles = this.#siteFiles;
+    return new Serving({
+      links: this.monitoring.links,
+      isShortOfCpu: () => this.monitoring.stalls.stretch > 1,
+      sitePem: siteFiles === null ? undefined : () => siteFiles.current.pem,
+      served: this.#served(identity),
+      events: this.#eventStream,
+      notifications: this.#notifications,
+      siteNotifications: this.#siteNotifications,
+      news: () => this.monitoring.news.write(),
+      counters: this.monitoring.polling.counters,
+      logs: this.#logs,
+      gateClosedReason: (scope) => this.monitoring.gateClosedReason(scope),
+      notReadyReason: () => this.notReadyReason(),
+      onError: (message) => this.#error('serve', message),
+    });
+  }
+
   #pages({ monitor }: Settings): Promise<StaticPages> {
     return readStaticPages(monitor.staticFileDir, (message) => this.#error('serve', message));
   }
 
-  #served(identity: Identity, statistics: Statistics): Served {
+  #served(identity: Identity): Served {
     const monitoring = this.monitoring;
     const { feed } = this.#snapshots;
     return {
@@ -230,7 +243,7 @@ export class TrafficMonitor {
       groups: monitoring.distributed,
       otherMonitors: monitoring.distributed?.exchange ?? null,
       groupsView: (nowMs) => monitoring.groupsView(nowMs),
-      statistics,
+      statistics: monitoring.statistics,
       events: this.#events,
       cdnHistory: monitoring.history,
       routers: monitoring.news.routers,

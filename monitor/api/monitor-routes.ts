@@ -1,5 +1,5 @@
 /** The routes from which monitors get each other's verdicts and values. */
-import { FLAGS, MAX_CHECK_REQUESTS } from '../fleet/reports/report-format.ts';
+import { FLAGS } from '../fleet/reports/report-format.ts';
 import {
   BUSY,
   flag,

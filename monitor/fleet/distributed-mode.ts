@@ -2,7 +2,6 @@ import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { type CacheState, hasOwnVerdict, isKnown } from '../health/cache-state.ts';
-import { takeoverText } from '../history/causes/who-polls.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
@@ -11,139 +10,85 @@ import type { PollReview } from '../pipeline/poll-review.ts';
 import type { MemberReport } from './assignment/member-lease.ts';
 import type { Assignment } from './assignment/offers.ts';
 import { AssignmentSources } from './assignment/sources.ts';
+import { OlderMonitors } from './compat/older-monitors.ts';
 import { OpinionClient } from './compat/opinion-client.ts';
-import type { DistributedOptions } from './distributed-options.ts';
+import type { DistributedOptions, MonitorContext, MonitorParts } from './context.ts';
+import { newExchanges } from './exchanges.ts';
 import { groupsView } from './groups-view.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
-import { longestFailoverMs } from './ownership/failover.ts';
 import { PollProgress } from './ownership/handover.ts';
 import { outcomeOf } from './ownership/member-liveness.ts';
-import { membersOf } from './ownership/responsibility.ts';
+import { takeoverText } from './ownership/responsibility.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
 import { GroupPeering } from './peering/group-peering.ts';
 import type { GroupPlan } from './plans/group-plan.ts';
 import type { VerdictsPlan } from './plans/verdicts-plan.ts';
+import type { SiteSplit } from './reports/other-sites.ts';
+import { ReportExchange } from './reports/report-exchange.ts';
 import type { Report, ReportRequest } from './reports/report-format.ts';
 import { Sites } from './sites/sites.ts';
-import { StatisticsExchange } from './statistics/statistics-exchange.ts';
-import { RemoteDetails } from './values/remote-details.ts';
-import { ValuesExchange } from './values/values-exchange.ts';
-import { CdnVerdicts, TICK_MS } from './verdicts/cdn-verdicts.ts';
+import type { StatisticsExchange } from './statistics/statistics-exchange.ts';
+import type { RemoteDetails } from './values/remote-details.ts';
+import type { ValuesExchange } from './values/values-exchange.ts';
+import { VerdictLoop } from './verdict-loop.ts';
+import { cacheReach } from './verdicts/cache-reach.ts';
+import type { Verdicts } from './verdicts/knowledge.ts';
+import { StateMachine } from './verdicts/state-machine.ts';
+import { TICK_MS } from './verdicts/timing.ts';
 
-/** The interval of the check for unreachable groups and overdue handovers. */
+/** The interval at which unreachable groups and overdue handovers are looked for. */
 const TICK_INTERVAL_MS = 1000;
 
 /** Creates and connects the parts that distributed mode adds. See docs/distributed.md. */
-export class DistributedMode {
+export class DistributedMode implements GroupNews {
   readonly sources: AssignmentSources;
   readonly ownership: CacheOwnership;
-  readonly verdicts: CdnVerdicts;
+  readonly verdicts: VerdictLoop;
+  readonly reports: ReportExchange;
+  readonly peering: GroupPeering;
   /** Null on a developer's monitor: its few caches may all be down, so its failed polls always count. */
   readonly review: PollReview | null;
   /** The exchange of statistics, or null without stat polling and on a developer's monitor. */
   readonly exchange: StatisticsExchange | null;
   readonly values: ValuesExchange;
   readonly details: RemoteDetails;
+  readonly #context: MonitorContext;
+  readonly #parts: MonitorParts;
   readonly #options: DistributedOptions;
   readonly #log: Log;
-  readonly #groups: GroupPeering;
   readonly #sites: Sites | null;
-  readonly #opinions: OpinionClient;
+  readonly #older: OlderMonitors;
   readonly #progress = new PollProgress();
   #timers: readonly NodeJS.Timeout[] = [];
   #assignment: Assignment | null = null;
 
-  constructor(options: DistributedOptions) {
+  constructor(context: MonitorContext, parts: MonitorParts, options: DistributedOptions) {
+    this.#context = context;
+    this.#parts = parts;
     this.#options = options;
-    const { self, settings, states, members, userAgent, links, logs, onFault, siteFiles } = options;
-    const log = logs.for('groups');
+    const { self, settings, siteFiles, onFault } = context;
+    const { states, combined, snapshots } = parts;
+    const log = context.logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
+    const verdicts = this.#newVerdicts();
+    const opinions = new OpinionClient(parts);
+    const older = new OlderMonitors({ verdicts, opinions, snapshots, isDeveloperMonitor, onFault });
+    const onStatuses = (group: GroupName): void => this.#statusesChanged(group);
     this.#log = log;
-    this.#opinions = new OpinionClient({ ...options, isOlder: (name) => this.isOlder(name) });
-    this.verdicts = new CdnVerdicts({
-      ...options,
-      ownersOf: (cachegroup) => this.ownership.responsibility?.ownersOf(cachegroup) ?? [],
-      now: monotonicNow,
-      wallNow: Date.now,
-      newsDelayMs: () => this.#groups.newsDelayMs,
-      pollMonitors: (groups) => this.#groups.pollEarly(groups),
-      opinions: {
-        groups: () => this.#opinions.groups(),
-        ask: (group, { cache, family }, done) =>
-          void this.#opinions.ask(group, cache.name, family, cache.timeoutMs).then(done).catch(onFault),
-      },
-      onStatuses: (group) => {
-        const { size } = this.verdicts.statuses;
-        log.info(
-          `group ${group} has a newer snapshot: its status applies to ${size} caches until this monitor has it too`,
-        );
-        options.onStatuses();
-      },
-    });
-    this.review = isDeveloperMonitor ? null : this.verdicts;
-    this.#groups = new GroupPeering({
-      ...{ ...options, isDeveloperMonitor, log },
-      verdicts: this.verdicts,
-      onAnswer: (name, caches, timeMs) => {
-        if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
-      },
-    });
-    const news: GroupNews = {
-      knowledge: () => this.verdicts.knowledge,
-      silenceMs: (group) => this.verdicts.silenceMs(group),
-      hasAsked: (site) => this.hasAskedGroups && this.states.get(site)?.lastMs != null,
-      splitOf: (site) => this.verdicts.sites.splitOf(site, monotonicNow()),
-    };
-    this.ownership = new CacheOwnership({ self, states, members, news });
+    this.#older = older;
+    this.verdicts = verdicts;
+    this.review = isDeveloperMonitor ? null : verdicts;
+    this.reports = new ReportExchange({ verdicts, older, states, combined, snapshots, onStatuses });
+    this.peering = this.#newPeering(isDeveloperMonitor);
+    this.ownership = new CacheOwnership({ self, states, members: parts.peering.states, news: this });
     const { takeovers } = this.ownership;
-    this.#sites = siteFiles
-      ? new Sites({ siteFiles, log, takeovers, groups: this.#groups, news: this.verdicts.sites })
-      : null;
-    this.sources = new AssignmentSources({
-      self,
-      userAgent,
-      startedMs: options.startedMs,
-      log,
-      onError: (message) => options.onError('groups', message),
-      settings: () => settings().monitor,
-      cdn: options.cdn,
-      onAccepted: () => {
-        options.onAssignment();
-        this.sources.reportNow();
-      },
-      report: () => this.#memberReport(),
-    });
-    this.exchange =
-      settings().monitor.statPolling && !isDeveloperMonitor
-        ? new StatisticsExchange({
-            ...options,
-            log: logs.for('statistics'),
-            hasGroupVerdict: (cache) => this.#isMonitoredByGroup(cache),
-            groupOf: (cache) => this.groupOf(cache) ?? 'unknown',
-            failoverMs: () => longestFailoverMs(settings().monitor),
-            observed: this.verdicts.knowledge.caches,
-          })
-        : null;
-    this.values = new ValuesExchange({
-      ...{
-        links,
-        now: monotonicNow,
-        self,
-        isDeveloperMonitor,
-        states,
-        log,
-        checksOf: options.checksOf,
-        stretch: options.stretch,
-      },
-      isAnswering: (cache) => this.verdicts.isAnswering(cache),
-    });
-    this.details = new RemoteDetails({
-      client: links.client,
-      now: monotonicNow,
-      wallNow: Date.now,
-      cdn: () => this.verdicts.cdn,
-      pathsTo: (cache) => this.values.pathsTo(cache, this.#pollersOf(cache)),
-    });
+    this.#sites =
+      siteFiles && new Sites({ siteFiles, log, takeovers, groups: this.peering, news: this.reports.sites });
+    this.sources = this.#newSources();
+    const { exchange, values, details } = newExchanges(context, parts, this);
+    this.exchange = exchange;
+    this.values = values;
+    this.details = details;
   }
 
   async start(): Promise<void> {
@@ -152,11 +97,11 @@ export class DistributedMode {
         try {
           tick();
         } catch (error) {
-          this.#options.onFault(error);
+          this.#context.onFault(error);
         }
       }, ms);
     const tickVerdicts = (): void => {
-      this.verdicts.tick();
+      this.verdicts.run({ kind: 'tick' });
       // The gate must stay open once the waits for checks have ended, because new ones may begin.
       this.#options.onProgress();
     };
@@ -171,9 +116,9 @@ export class DistributedMode {
   ): void {
     const { document } = assignment;
     this.#assignment = assignment;
-    this.verdicts.apply(config, polling);
+    this.verdicts.run({ kind: 'config', config, polling });
     if (sites !== null) this.#sites?.apply(sites);
-    this.#groups.apply(
+    this.peering.apply(
       otherGroups,
       document.groups.find(({ name }) => name === document.group) ?? null,
       peerOptions,
@@ -189,19 +134,17 @@ export class DistributedMode {
   /** Returns what the readiness gate waits for, or null. */
   waitingReason(): string | null {
     return (
-      this.#groups.waitingReason() ??
-      this.exchange?.waitingReason() ??
-      this.verdicts.knowledge.caches.waitingReason()
+      this.peering.waitingReason() ?? this.exchange?.waitingReason() ?? this.known.caches.waitingReason()
     );
   }
 
   get hasAskedGroups(): boolean {
-    return this.#groups.waitingReason() === null;
+    return this.peering.waitingReason() === null;
   }
 
   async stop(): Promise<void> {
     for (const timer of this.#timers) clearInterval(timer);
-    this.#groups.stop();
+    this.peering.stop();
     this.exchange?.stop();
     this.values.stop();
     await this.sources.stop();
@@ -220,24 +163,36 @@ export class DistributedMode {
   /** Records the caches that a member of this monitor's group reports. */
   memberReported(name: MonitorName, caches: PeerAnswer['caches'], timeMs: number, sentMs: number): void {
     const group = this.#assignment?.document.group;
-    if (group !== undefined && this.isOlder(name)) this.verdicts.older.receive(group, name, caches, sentMs);
+    if (group !== undefined && !this.#parts.links.sendsReports(name))
+      this.#older.receive(group, name, caches, sentMs);
     if (this.ownership.recordReport({ kind: 'member', name }, caches.keys(), timeMs))
       this.#ownershipChanged();
   }
 
-  /** Returns true if a monitor has been found to send no reports. */
-  isOlder(monitor: MonitorName): boolean {
-    return this.#groups.isOlder(monitor);
+  get known(): Verdicts['known'] {
+    return this.verdicts.known;
+  }
+
+  silenceMs(group: GroupName): number {
+    return this.known.silenceMs(group, monotonicNow());
+  }
+
+  hasAsked(site: GroupName): boolean {
+    return this.hasAskedGroups && this.states.get(site)?.lastMs != null;
+  }
+
+  splitOf(site: GroupName): SiteSplit | null {
+    return this.reports.sites.splitOf(site, monotonicNow());
   }
 
   /** The other groups, with their last answers. */
   get states(): PeerStates<GroupName> {
-    return this.#groups.states;
+    return this.peering.states;
   }
 
   /** Returns the result of the last request to a member of another group, if there was one. */
   memberContact(member: MonitorName): PeerContact | undefined {
-    return this.#groups.memberContact(member);
+    return this.peering.memberContact(member);
   }
 
   get refusals(): number {
@@ -260,11 +215,11 @@ export class DistributedMode {
 
   /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
   get cutOffReason(): string | null {
-    return this.verdicts.network.cutOffReason(monotonicNow());
+    return this.known.network.cutOffReason(monotonicNow());
   }
 
   get blindReason(): string | null {
-    return this.verdicts.blindness.reason;
+    return this.known.blindness.reason;
   }
 
   /** A monitor that is cut off cannot take over the caches of others. */
@@ -274,27 +229,27 @@ export class DistributedMode {
 
   /** Answers a request to `/api/observations`. Returns null until there is a plan. */
   report(request: ReportRequest): Report | null {
-    return this.verdicts.reports.report(request);
+    return this.reports.answer(request);
   }
 
   /** Returns true if no monitor can confirm the verdict on a cache now. */
   isUnknown(cache: CacheName): boolean {
-    return this.verdicts.isUnknown(cache);
+    return this.known.caches.isUnknown(cache);
   }
 
   /** Returns true if this monitor reports a cache in `?raw`. A last state or a poll that measures less must not override another's. */
   hasOwnVerdict(cache: CacheName): boolean {
-    const state = this.#options.states.get(cache);
+    const state = this.#parts.states.get(cache);
     if (state === undefined || !hasOwnVerdict(state) || !isKnown(state)) return false;
-    return !this.isUnknown(cache) && !this.verdicts.cannotMeasureOlderFinding(cache);
+    return !this.isUnknown(cache) && !this.known.caches.cannotMeasureVerdict(cache);
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */
   hasGroupVerdict(cache: CacheName): boolean {
-    return this.#isMonitoredByGroup(cache) && !this.verdicts.isSecondHand(cache);
+    return this.isMonitoredByGroup(cache) && !this.known.caches.isSecondHand(cache, this.known.self.group);
   }
 
-  #isMonitoredByGroup(cache: CacheName): boolean {
+  isMonitoredByGroup(cache: CacheName): boolean {
     // A stand-in's last state would overwrite the owner's verdict on a Go monitor.
     return (
       this.ownership.hasGroupVerdict(cache) &&
@@ -305,22 +260,7 @@ export class DistributedMode {
   /** Returns which group polls what, or null if no assignment is applied yet. */
   view(nowMs: number): { view: GroupsView; groupOf: (cache: CacheState) => GroupName | null } | null {
     if (this.#assignment === null) return null;
-    const { liveness } = this.ownership;
-    const groups = this.#groups;
-    const own = new Set(membersOf(this.#assignment.document).map(({ name }) => name));
-    const view = groupsView(
-      this.#assignment,
-      this.#options.self,
-      {
-        isLive: (name) => (own.has(name) ? liveness.isLive(name) : this.#options.links.isAnswering(name)),
-        lastSeenMs: (name) => (own.has(name) ? liveness.lastSeenMs(name) : groups.memberLastAnswerMs(name)),
-        isReachable: (name) => groups.states.get(name)?.isAvailable ?? false,
-        lastAnswerMs: (name) => groups.lastAnswerMs(name),
-        unreachableCachegroups: (name) => this.verdicts.unreachableCachegroups(name),
-      },
-      this.sources.lastRefusal,
-      nowMs,
-    );
+    const view = groupsView(this.#assignment, this.#context.self, this, this.#parts.links, nowMs);
     return {
       view: this.#sites?.addTo(view, nowMs) ?? view,
       groupOf: ({ monitored }) => this.groupOf(monitored.name),
@@ -329,15 +269,71 @@ export class DistributedMode {
 
   /** Returns the group that owns a cache, or the stand-in of another site. Null if the cache is unknown. */
   groupOf(cache: CacheName): GroupName | null {
-    const cachegroup = this.#options.states.get(cache)?.monitored.server.cachegroup;
+    const cachegroup = this.#parts.states.get(cache)?.monitored.server.cachegroup;
     const [owner = null] =
       cachegroup === undefined ? [] : (this.ownership.responsibility?.ownersOf(cachegroup) ?? []);
-    return owner !== null && this.verdicts.sites.has(owner) ? (this.#pollersOf(cache)[0] ?? null) : owner;
+    return owner !== null && this.reports.sites.has(owner) ? (this.pollersOf(cache)[0] ?? null) : owner;
   }
 
-  #pollersOf(cache: CacheName): readonly GroupName[] {
-    const cachegroup = this.#options.states.get(cache)?.monitored.server.cachegroup;
+  pollersOf(cache: CacheName): readonly GroupName[] {
+    const cachegroup = this.#parts.states.get(cache)?.monitored.server.cachegroup;
     return cachegroup === undefined ? [] : (this.ownership.responsibility?.groupsOf(cachegroup) ?? []);
+  }
+
+  #newVerdicts(): VerdictLoop {
+    const machine = new StateMachine(this.#context.self, {
+      states: this.#parts.states,
+      stalls: this.#parts.stalls,
+      ownersOf: (cachegroup) => this.ownership.responsibility?.ownersOf(cachegroup) ?? [],
+      newsDelayMs: () => this.peering.newsDelayMs,
+      pollsOnRequest: (monitor) => this.#older.pollsOnRequest(monitor),
+    });
+    return new VerdictLoop(machine, () => ({
+      ...this.#context,
+      ...this.#parts,
+      groups: this.peering,
+      older: this.#older,
+    }));
+  }
+
+  #newPeering(isDeveloperMonitor: boolean): GroupPeering {
+    return new GroupPeering({
+      ...this.#context,
+      isDeveloperMonitor,
+      log: this.#log,
+      links: this.#parts.links,
+      verdicts: this.verdicts,
+      reports: this.reports,
+      older: this.#older,
+      onNews: this.#parts.news.read,
+      onProgress: this.#options.onProgress,
+      onAnswer: (name, caches, timeMs) => {
+        if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
+      },
+    });
+  }
+
+  #newSources(): AssignmentSources {
+    const { settings, onError } = this.#context;
+    return new AssignmentSources({
+      ...this.#context,
+      log: this.#log,
+      onError: (message) => onError('groups', message),
+      settings: () => settings().monitor,
+      cdn: this.#options.cdn,
+      onAccepted: () => {
+        this.#options.onPlanChange();
+        this.sources.reportNow();
+      },
+      report: () => this.#memberReport(),
+    });
+  }
+
+  #statusesChanged(group: GroupName): void {
+    this.#log.info(
+      `group ${group} has a newer snapshot: its status applies to ${this.reports.statuses.size} caches until this monitor has it too`,
+    );
+    this.#options.onPlanChange();
   }
 
   #ownershipChanged(): void {
@@ -350,25 +346,25 @@ export class DistributedMode {
     const document = this.sources.current?.document;
     if (document === undefined) return null;
     const appliedRevision = this.#assignment?.document.revision;
-    const { states, notReadyReason, trafficOpsProblem, reach } = this.#options;
+    const { states } = this.#parts;
+    const own = this.#options.ownReport();
     return {
       cdn: document.cdn,
       group: document.group,
       appliedRevision: appliedRevision ?? 0,
       ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
-      unreachable: this.verdicts.unreachableCachegroups(),
+      unreachable: this.known.unreachableCachegroups(),
       ...(this.#sites && { site: this.#sites.status(Date.now()) }),
-      notReadyReason: notReadyReason(),
-      trafficOpsProblem: trafficOpsProblem(),
-      reach: { ...reach(), caches: this.verdicts.cacheReach() },
+      ...own,
+      reach: { ...own.reach, caches: cacheReach(this.known) },
     };
   }
 
   #tick(): void {
     const nowMs = Date.now();
-    this.#groups.states.expire(monotonicNow(), nowMs);
+    this.peering.states.expire(monotonicNow(), nowMs);
     this.#sites?.logChanges(nowMs);
-    this.values.tick().catch(this.#options.onFault);
+    this.values.tick().catch(this.#context.onFault);
     if (this.isCutOff) return;
     const before = this.ownership.takeovers.current;
     const { hasChanged, overdue } = this.ownership.tick(nowMs);

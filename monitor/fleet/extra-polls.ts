@@ -23,7 +23,18 @@ import type { PathTime } from '../poll/path-time.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
 import type { RemotePollResult } from './compat/opinion-format.ts';
-import type { ExtraPoll, ExtraPollResult } from './verdicts/probes.ts';
+import type { ExtraPollResult } from './verdicts/messages.ts';
+
+/** A poll outside the schedule. */
+export interface ExtraPoll {
+  readonly cache: CacheName;
+  readonly family: Family;
+  /** A probe uses a new connection, because a firewall may let old ones through. */
+  readonly isProbe: boolean;
+  /** True if the cache is down and fails this monitor's checks, so that one request will do. */
+  readonly isKnownDead?: boolean;
+  readonly onRetry?: () => void;
+}
 
 export interface ExtraPollsOptions {
   readonly userAgent: string;

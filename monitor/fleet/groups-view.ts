@@ -1,27 +1,50 @@
-import type { AssignedGroup, GroupMember } from '../../common/assignment/document.ts';
-import type { CachegroupName, GroupName, MonitorName } from '../../common/ids.ts';
-import type { GroupsView, GroupView, MemberView, Refusal } from '../peers/groups-view.ts';
+import type { GroupMember } from '../../common/assignment/document.ts';
+import type { MonitorName } from '../../common/ids.ts';
+import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
 import type { Assignment } from './assignment/offers.ts';
+import type { AssignmentSources } from './assignment/sources.ts';
+import type { Links } from './links/links.ts';
+import type { MemberLiveness } from './ownership/member-liveness.ts';
+import type { GroupPeering } from './peering/group-peering.ts';
+import type { Knowledge } from './verdicts/knowledge.ts';
 
-/** The state of the other monitors. Times are ms since the epoch, or null if there was no answer yet. */
-export interface MonitorStatus {
-  isLive(member: MonitorName): boolean;
-  lastSeenMs(member: MonitorName): number | null;
-  isReachable(group: GroupName): boolean;
-  lastAnswerMs(group: GroupName): number | null;
-  unreachableCachegroups(group: GroupName): readonly CachegroupName[];
+interface GroupsState {
+  readonly known: Pick<Knowledge, 'unreachableCachegroups'>;
+  readonly peering: Pick<GroupPeering, 'isReachable' | 'lastAnswerMs' | 'memberLastAnswerMs'>;
+  readonly ownership: { readonly liveness: Pick<MemberLiveness, 'isLive' | 'lastSeenMs'> };
+  readonly sources: Pick<AssignmentSources, 'lastRefusal'>;
 }
 
-/** Returns the groups of an assignment, and which of their members are alive. */
+/** Returns the groups of an assignment, and which of their members are alive. `nowMs` is in ms since the epoch. */
 export function groupsView(
   { document, source }: Assignment,
   self: MonitorName,
-  status: MonitorStatus,
-  refused: Refusal | null,
+  { known, peering, ownership, sources }: GroupsState,
+  links: Pick<Links, 'isAnswering'>,
   nowMs: number,
 ): GroupsView {
   const { cdn, group, revision, redundancy, handovers, failovers } = document;
-  const groups = document.groups.map((one) => groupView(one, one.name === group, self, status, nowMs));
+  const { liveness } = ownership;
+  const memberView = ({ name, host, port }: GroupMember, isOwn: boolean): MemberView => {
+    if (name === self) return { name, host, port, self: true, live: true, lastSeenMs: nowMs };
+    const live = isOwn ? liveness.isLive(name) : links.isAnswering(name);
+    const lastSeenMs = isOwn ? liveness.lastSeenMs(name) : peering.memberLastAnswerMs(name);
+    return { name, host, port, self: false, live, lastSeenMs };
+  };
+  const groups = document.groups.map(({ name, cachegroups, members, isSite }): GroupView => {
+    const own = name === group;
+    const lastAnswerMs = own ? nowMs : peering.lastAnswerMs(name);
+    return {
+      name,
+      own,
+      ...(isSite && { site: isSite }),
+      cachegroups: [...cachegroups].sort(),
+      members: members.map((member) => memberView(member, own)),
+      reachable: own || peering.isReachable(name),
+      ageMs: lastAnswerMs === null ? null : Math.max(0, nowMs - lastAnswerMs),
+      unreachableCachegroups: known.unreachableCachegroups(name),
+    };
+  });
   return {
     cdn,
     mode: 'distributed',
@@ -29,43 +52,9 @@ export function groupsView(
     revision,
     source,
     redundancy,
-    refused,
+    refused: sources.lastRefusal,
     groups,
     handovers,
     failovers,
   };
-}
-
-function groupView(
-  { name, cachegroups, members, isSite }: AssignedGroup,
-  own: boolean,
-  self: MonitorName,
-  status: MonitorStatus,
-  nowMs: number,
-): GroupView {
-  const lastAnswerMs = own ? nowMs : status.lastAnswerMs(name);
-  return {
-    name,
-    own,
-    ...(isSite && { site: isSite }),
-    cachegroups: [...cachegroups].sort(),
-    members: members.map((member) => memberView(member, self, status, nowMs)),
-    reachable: own || status.isReachable(name),
-    ageMs: lastAnswerMs === null ? null : Math.max(0, nowMs - lastAnswerMs),
-    unreachableCachegroups: status.unreachableCachegroups(name),
-  };
-}
-
-function memberView(
-  member: GroupMember,
-  self: MonitorName,
-  status: MonitorStatus,
-  nowMs: number,
-): MemberView {
-  const { name, host, port } = member;
-  const seen =
-    name === self
-      ? { self: true, live: true, lastSeenMs: nowMs }
-      : { self: false, live: status.isLive(name), lastSeenMs: status.lastSeenMs(name) };
-  return { name, host, port, ...seen };
 }

@@ -6,7 +6,7 @@ import { decodeProfile } from '../../common/snapshot/decode-servers.ts';
 import type { Profile } from '../../common/snapshot/monitoring.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ExtraPolls } from '../fleet/extra-polls.ts';
-import type { ExtraPollResult } from '../fleet/verdicts/probes.ts';
+import type { ExtraPollResult } from '../fleet/verdicts/messages.ts';
 import { statusText } from '../health/status-text.ts';
 import { planTarget, sameTarget, statTarget } from '../poll/poll-targets.ts';
 import { monitorConfigParts } from '../serve/config-documents.ts';

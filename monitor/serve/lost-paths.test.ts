@@ -13,12 +13,12 @@ const edge = cacheName('edge-1');
 
 /** Returns the verdict of apac, which polls the cache, when only emea reaches it. */
 function verdictWithLostPath() {
-  const { states, verdicts, poll, clock } = verdictsOf('apac');
+  const { states, reports, poll, clock } = verdictsOf('apac');
   poll({ kind: 'error', reason: 'connection refused' });
-  const own = verdicts.reports.report(readReportRequest()) ?? assert.fail();
+  const own = reports.answer(readReportRequest()) ?? assert.fail();
   clock.aheadMs += 1000;
   const nowMs = clock.now();
-  verdicts.reports.receive(
+  reports.receive(
     groupName('emea'),
     {
       ...own,

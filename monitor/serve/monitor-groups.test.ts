@@ -35,13 +35,16 @@ const view = groupsView(
   assignment,
   monitorName('emea-0'),
   {
-    isLive: (name) => name === 'apac-0',
-    lastSeenMs: () => NOW_MS - 2000,
-    isReachable: () => true,
-    unreachableCachegroups: () => [],
-    lastAnswerMs: () => NOW_MS - 500,
+    known: { unreachableCachegroups: () => [] },
+    peering: {
+      isReachable: () => true,
+      lastAnswerMs: () => NOW_MS - 500,
+      memberLastAnswerMs: () => NOW_MS - 2000,
+    },
+    ownership: { liveness: { isLive: () => false, lastSeenMs: () => NOW_MS - 2000 } },
+    sources: { lastRefusal: { source: 'configmap', reason: 'too old', timeMs: Date.UTC(2026, 0, 2) } },
   },
-  { source: 'configmap', reason: 'too old', timeMs: Date.UTC(2026, 0, 2) },
+  { isAnswering: (name) => name === 'apac-0' },
   NOW_MS,
 );
 

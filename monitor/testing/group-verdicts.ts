@@ -1,9 +1,14 @@
+import assert from 'node:assert/strict';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cacheName, groupName, monitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import type { SecondOpinions } from '../fleet/compat/older-monitors.ts';
-import { CdnVerdicts } from '../fleet/verdicts/cdn-verdicts.ts';
+import type { OlderMonitorsOptions } from '../fleet/compat/older-monitors.ts';
+import { OlderMonitors } from '../fleet/compat/older-monitors.ts';
+import { ReportExchange } from '../fleet/reports/report-exchange.ts';
+import type { Actors } from '../fleet/verdict-loop.ts';
+import { VerdictLoop } from '../fleet/verdict-loop.ts';
+import { StateMachine } from '../fleet/verdicts/state-machine.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { planMonitoring } from '../plan.ts';
 import { cacheServer, StatesWithoutPeers, sample, settings, snapshotOf } from './configs.ts';
@@ -16,7 +21,7 @@ const apac = groupName('apac');
 export function verdictsOf(
   group: 'apac' | 'emea',
   changes: Partial<MonitorSettings> = {},
-  opinions: SecondOpinions = { groups: () => [], ask: ignore },
+  opinions: OlderMonitorsOptions['opinions'] = { groups: () => [], ask: async () => null },
 ) {
   const self = monitorName(`${group}-0`);
   // Observations must not expire on a slow machine.
@@ -42,16 +47,28 @@ export function verdictsOf(
   states.apply({ ...caches.health, isShared: true }, 0);
   if (group !== apac) states.setPolledElsewhere(new Set([edge1]));
   const clock = { aheadMs: 0, now: (): number => monotonicNow() + clock.aheadMs };
-  const verdicts = new CdnVerdicts({
-    ...{ self, states, ownersOf: () => [apac], now: clock.now, wallNow: Date.now },
-    ...{ sendPoll: ignore, pollSoon: ignore, pollMonitors: ignore, notifyPeers: ignore, onStatuses: ignore },
-    opinions,
-    stretch: () => 1,
+  const machine = new StateMachine(self, {
+    states,
+    stalls: { stretch: 1 },
+    ownersOf: () => [apac],
     newsDelayMs: () => 0,
-    minimums: states.combined,
+    pollsOnRequest: (monitor): boolean => older.pollsOnRequest(monitor),
   });
-  verdicts.apply(groups.verdicts.config, groups.verdicts.polling);
-
+  const { combined } = states;
+  const actors = (): Actors => ({
+    states,
+    combined,
+    older,
+    polling: { pollSoon: ignore },
+    extraPolls: { send: ignore },
+    groups: { pollEarly: ignore },
+    notifyPeers: ignore,
+    onFault: assert.ifError,
+  });
+  const verdicts = new VerdictLoop(machine, actors, clock.now);
+  const older = new OlderMonitors({ verdicts, opinions, onFault: assert.ifError });
+  const reports = new ReportExchange({ verdicts, older, states, combined, onStatuses: ignore });
+  verdicts.run({ kind: 'config', ...groups.verdicts });
   /** Records a health poll of edge-1, as `PollProcessor` does. The default is a good answer. */
   const poll = (outcome: ParsedPoll['outcome'] = { kind: 'sample', sample: sample() }): void => {
     const times = { endMs: Date.now(), monotonicMs: clock.now(), durationMs: 5 };
@@ -61,5 +78,5 @@ export function verdictsOf(
   };
   // A starting monitor needs two answers for a verdict.
   if (group === apac) for (const _answer of [1, 2]) poll();
-  return { self, states, verdicts, poll, clock };
+  return { self, states, machine, verdicts, reports, older, poll, clock };
 }

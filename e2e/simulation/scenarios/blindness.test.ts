@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
-import { FORGET_MS } from '../../../monitor/fleet/verdicts/observers.ts';
+import { FORGET_MS } from '../../../monitor/fleet/verdicts/timing.ts';
 import { askAll } from '../router.ts';
 import {
   assertDown,

@@ -5,6 +5,7 @@ import { CacheOwnership } from '../../../monitor/fleet/ownership/cache-ownership
 import { configOf, goodPoll, monitoredCache, serverOf } from '../../../monitor/health/testing/builders.ts';
 import { WatchedStates } from '../../../monitor/health/testing/watched-states.ts';
 import { PEERS, PeerStates } from '../../../monitor/peers/peer-states.ts';
+import { verdictsOf } from '../../../monitor/testing/group-verdicts.ts';
 import { documentOf } from '../handovers.ts';
 
 const PEER_MS = 1000;
@@ -17,7 +18,12 @@ it("a handover ends only with a report that cannot be an echo of this monitor's 
     self: monitorName('amer-0'),
     states,
     members: new PeerStates(PEERS, () => {}),
-    news: { silenceMs: () => 0, knowledge: assert.fail, hasAsked: assert.fail, splitOf: assert.fail },
+    news: {
+      silenceMs: () => 0,
+      known: verdictsOf('emea').verdicts.known,
+      hasAsked: assert.fail,
+      splitOf: assert.fail,
+    },
   });
   const intervals = { intervalMs: 1000, peerIntervalMs: PEER_MS };
   const times = { groupFailoverMs: 0, startTimeoutMs: 0, handoverTimeoutMs: 60_000 };

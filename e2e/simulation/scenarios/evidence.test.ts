@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { describe, it, mock } from 'node:test';
-import { cacheName, groupName } from '../../../common/ids.ts';
-import { OlderMonitors, type SecondOpinions } from '../../../monitor/fleet/compat/older-monitors.ts';
-import type { Knowledge } from '../../../monitor/fleet/reports/report-reader.ts';
+import { describe, it } from 'node:test';
+import { cacheName } from '../../../common/ids.ts';
+import type { Knowledge } from '../../../monitor/fleet/verdicts/knowledge.ts';
 import { askAll } from '../router.ts';
 import {
   assertDown,
@@ -39,7 +38,7 @@ describe('a cache is as slow for another group as for its owner', () => {
     const cdn = await cdnOf({ groups: { a: GROUPS.a, b: GROUPS.b }, roundTripMs: 2, queryTimeMs: 1000 });
     cutOwnersPath(cdn);
     change(cdn, 'a1-0', { state: 'slow' });
-    const checked = cdn.alive[1]?.read(({ verdicts }) => verdicts.knowledge.caches.get(cacheName('a1-0')));
+    const checked = cdn.alive[1]?.read(({ known }) => known.caches.get(cacheName('a1-0')));
     while (checked?.addresses[0]?.own === null) await cdn.run(10);
     change(cdn, 'a1-0', { state: 'healthy' });
     assert.equal(checked?.addresses[0]?.own?.result, 'healthy');
@@ -227,7 +226,7 @@ describe('the late news of an older monitor keeps its age', () => {
     cdn.roundTripMs = () => 600;
     await started(cdn);
     for (let ms = 0; ms < 6000; ms += 100) {
-      (await cdn.run(100)).alive[0]?.read(({ verdicts: { knowledge } }) => {
+      (await cdn.run(100)).alive[0]?.read(({ known: knowledge }) => {
         const verdict = addressIn(knowledge, 'a1-0').observations.find(
           ({ observer }) => observer.name === 'a-1',
         );
@@ -235,30 +234,5 @@ describe('the late news of an older monitor keeps its age', () => {
         assert.ok(ageMs >= 400, `it seems ${ageMs} ms old`);
       });
     }
-  });
-
-  it('if it is a second opinion', async () => {
-    const { alive, rules } = await cdnOf();
-    (alive[0] ?? assert.fail()).read(({ verdicts: { knowledge } }) => {
-      const [address, askedMs] = [addressIn(knowledge, 'a1-0'), knowledge.self.heardMs];
-      let nowMs = askedMs;
-      const ask = mock.fn<SecondOpinions['ask']>();
-      const older = new OlderMonitors({
-        ...knowledge,
-        self: () => knowledge.self,
-        ownersOf: () => [],
-        opinions: { groups: () => [groupName('older')], ask },
-        canCheck: () => true,
-        now: () => nowMs,
-        wallNow: Date.now,
-        onChange: () => {},
-      });
-      older.receive(groupName('older'), '', new Map(), askedMs);
-      older.ask([{ address, sinceMs: askedMs, isRepeated: false }], rules.intervalMs, askedMs);
-      nowMs += 8000;
-      ask.mock.calls[0]?.arguments[2]({ isHealthy: true, isReached: true, reason: '' });
-      const opinion = address.observations.find(({ observer }) => observer.isOlder);
-      assert.equal(opinion?.atMs, askedMs + rules.timeoutMs);
-    });
   });
 });

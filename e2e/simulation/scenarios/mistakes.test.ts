@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cacheReach } from '../../../monitor/fleet/verdicts/cache-reach.ts';
 import { groupsOf } from '../protection-steps.ts';
 import { assertDown, behindFirewalls, change, forbidDown, keepsDown, started } from '../scenarios.ts';
 import { type CdnOptions, FIRST_SNAPSHOT, SimulatedCdn } from '../simulated-cdn.ts';
@@ -45,7 +46,7 @@ async function restarted(cdn: SimulatedCdn, name: string): Promise<SimulatedMoni
   return named(cdn, name);
 }
 
-const reachOf = (monitor: SimulatedMonitor) => monitor.read(({ verdicts }) => verdicts.cacheReach());
+const reachOf = (monitor: SimulatedMonitor) => monitor.read(({ known }) => cacheReach(known));
 
 for (const [setup, options] of Object.entries(SETUPS)) {
   describe(`mistakes with ${setup}:`, () => {

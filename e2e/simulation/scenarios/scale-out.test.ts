@@ -255,8 +255,7 @@ describe('a monitor that is short of CPU', () => {
     const [monitor] = cdn.monitors as [SimulatedMonitor];
     const hasOwnersAnswer = (): boolean =>
       monitor.read(
-        ({ verdicts }) =>
-          verdicts.knowledge.caches.get(cacheName('b1-0'))?.addresses[0]?.decision.row === 'owner',
+        ({ known }) => known.caches.get(cacheName('b1-0'))?.addresses[0]?.decision.row === 'owner',
       );
     starve(cdn, monitor, 300);
     await cdn.run(10_000);

@@ -177,9 +177,7 @@ it('another site gets no row for a healthy cache, but all polls once one of them
   assert.ok(first !== undefined && second !== undefined && reader !== undefined);
   const pollsOf = (cache: string, changes = {}): number | undefined => {
     const wanted = { isWhole: true, cursor: first.machine.nowMs, relay: [] };
-    const request = reader.read(({ verdicts }) =>
-      verdicts.reports.request(first.group, wanted, 'group-0/a-0'),
-    );
+    const request = reader.read(({ reports }) => reports.request(first.group, wanted, 'group-0/a-0'));
     const report = first.read((mode) => mode.report({ ...request, ...changes }));
     return report?.caches.find(([name]) => name === cache)?.[2].length;
   };
@@ -197,8 +195,6 @@ it("no change is lost when a site's balancer switches to a monitor whose clock i
   const wanted = { isWhole: false, cursor: ahead.machine.nowMs, relay: [] };
   setCaches(cdn, 'a1-0', 'withdrawn');
   await cdn.run(9000);
-  const request = reader.read(({ verdicts }) =>
-    verdicts.reports.request(ahead.group, wanted, `group-0/${ahead.name}`),
-  );
+  const request = reader.read(({ reports }) => reports.request(ahead.group, wanted, `group-0/${ahead.name}`));
   assert.ok(behind.read((mode) => mode.report(request))?.caches.some(([name]) => name === 'a1-0'));
 });

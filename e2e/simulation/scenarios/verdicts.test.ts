@@ -326,12 +326,12 @@ describe('unreachableCachegroups', () => {
     for (const monitor of cdn.alive) {
       const { group } = monitor;
       assert.deepEqual(
-        monitor.read(({ verdicts }) => verdicts.unreachableCachegroups()),
+        monitor.read(({ known }) => known.unreachableCachegroups()),
         expected[group],
       );
       for (const [other, cachegroups] of Object.entries(expected))
         assert.deepEqual(
-          monitor.read(({ verdicts }) => verdicts.unreachableCachegroups(groupName(other))),
+          monitor.read(({ known }) => known.unreachableCachegroups(groupName(other))),
           cachegroups,
           `${group} about ${other}`,
         );
@@ -377,7 +377,11 @@ it('a monitor that hears of a failure before its first tick does not wait for ch
   for (const delayMs of DELAYS_MS) {
     const cdn = await started(cdnOf({ groups: { ...GROUPS, a: { ...GROUPS.a, members: 2 } } }));
     // The other groups are heard but send no checks, so only the limit ends the wait.
-    for (const monitor of cdn.monitors.slice(2)) monitor.read(({ verdicts }) => verdicts).tick = () => {};
+    for (const monitor of cdn.monitors.slice(2)) {
+      const verdicts = monitor.read((mode) => mode.verdicts);
+      const run = verdicts.run.bind(verdicts);
+      verdicts.run = (input) => input.kind !== 'tick' && run(input);
+    }
     for (const cache of cdn.caches.slice(0, 1)) cache.state = 'silent';
     await cdn.run(1000 + delayMs);
     cdn.monitors[0]?.kill();

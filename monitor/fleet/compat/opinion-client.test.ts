@@ -3,6 +3,7 @@ import type { RequestListener } from 'node:http';
 import { it, type TestContext } from 'node:test';
 import { cacheName, groupName, monitorName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
+import { monotonicNow } from '../../../common/time.ts';
 import { verdictsOf } from '../../testing/group-verdicts.ts';
 import { linksOf } from '../../testing/links.ts';
 import { httpServer } from '../../testing/servers.ts';
@@ -24,11 +25,10 @@ async function askingOf(t: TestContext, listeners: readonly RequestListener[]) {
       return { name: monitorName(`amer-${index}`), host: '127.0.0.1', port };
     }),
   );
+  const links = linksOf(t, [{ name: amer, cachegroups: [], members }]);
   const silent = new Set<string>();
-  const asking = new OpinionClient({
-    links: linksOf(t, [{ name: amer, cachegroups: [], members }]),
-    isOlder: (member) => !silent.has(member),
-  });
+  t.mock.method(links, 'sendsReports', (member: string) => silent.has(member));
+  const asking = new OpinionClient({ links });
   const askAbout = (cache: string, timeoutMs = 30_000) =>
     asking.ask(amer, cacheName(cache), 'ipv4', timeoutMs);
   return { asking, askAbout, requests, silent };
@@ -93,10 +93,23 @@ for (const [when, changes, isAsked] of [
   ['if the health protocol is pessimistic', { healthProtocol: 'pessimistic' }, false],
 ] as const) {
   it(`an older group is ${isAsked ? '' : 'not '}asked about a failed cache ${when}`, (t) => {
-    const ask = t.mock.fn();
+    const ask = t.mock.fn(async () => null);
     const { verdicts, poll } = verdictsOf('apac', changes, { groups: () => [groupName('emea')], ask });
     poll({ kind: 'error', reason: 'connection refused' });
-    verdicts.tick();
+    verdicts.run({ kind: 'tick' });
     assert.equal(ask.mock.callCount(), isAsked ? 1 : 0);
   });
 }
+
+it('an opinion that has waited while this monitor was paused dates from the end of its poll', async (t) => {
+  let nowMs = performance.now();
+  t.mock.method(performance, 'now', () => nowMs);
+  const { verdicts, older } = verdictsOf('apac', {}, { groups: () => [amer], ask: async () => upFromAmer });
+  const address = verdicts.known.caches.find(cacheName('edge-1'), 'ipv4') ?? assert.fail();
+  const askedMs = monotonicNow();
+  older.receive(amer, '', new Map(), askedMs);
+  older.requestOpinions([{ address, sinceMs: askedMs, isRepeated: false }]);
+  nowMs += address.cache.timeoutMs + 6000;
+  await until('the opinion', () => address.observations.length > 1);
+  assert.equal(address.observations[1]?.atMs, askedMs + address.cache.timeoutMs);
+});

@@ -6,27 +6,25 @@ import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
 import { DeadlineError } from '../../poll/fetch-failure.ts';
 import type { Links, Member } from '../links/links.ts';
 import { isUnknownRoute } from '../links/monitor-client.ts';
-import { type RemotePollResult, readRemotePollResult, secondOpinionPath } from './opinion-format.ts';
+import { REQUEST_MS } from '../verdicts/timing.ts';
+import {
+  type RemotePollResult,
+  readRemotePollResult,
+  SECOND_OPINION_ROUTE,
+  secondOpinionPath,
+} from './opinion-format.ts';
 
 export interface OpinionClientOptions {
   readonly links: Links;
   readonly snapshots?: OtherSnapshots;
-  /** Returns true if a monitor sends no reports. */
-  readonly isOlder: (member: MonitorName) => boolean;
 }
-
-/** Go monitors and the first release lack it. */
-const ROUTE = '/api/second-opinion';
 
 /** A monitor that was late is asked last for this long. */
 const LATE_MS = 60_000;
 
 const MAX_BYTES = 65_536;
 
-/** The time for the request, beyond the poll that it causes. */
-const REQUEST_MS = 2000;
-
-/** Asks older monitors of other groups to poll a cache. */
+/** Asks older monitors of other groups to poll a cache. Go monitors and the first release cannot. */
 export class OpinionClient {
   readonly #options: OpinionClientOptions;
   readonly #lateMs = new Map<MonitorName, number>();
@@ -72,19 +70,21 @@ export class OpinionClient {
           this.#lateMs.set(name, monotonicNow());
           break;
         }
-        if (isUnknownRoute(error)) missing.add(url, ROUTE);
+        if (isUnknownRoute(error)) missing.add(url, SECOND_OPINION_ROUTE);
       }
     }
     return null;
   }
 
   #membersOf(group: GroupName): readonly Member[] {
-    const { links, isOlder } = this.#options;
+    const { links } = this.#options;
     const link = links.all.find(({ name }) => name === group);
     return (
       link?.members.filter(
         ({ name, url }) =>
-          isOlder(name) && link.rotation.isAnswering(name) && !links.missing.isPaused(url, ROUTE),
+          !links.sendsReports(name) &&
+          link.rotation.isAnswering(name) &&
+          !links.missing.isPaused(url, SECOND_OPINION_ROUTE),
       ) ?? []
     );
   }

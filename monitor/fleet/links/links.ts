@@ -5,7 +5,7 @@ import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { SitePem } from './certificate.ts';
 import { MemberRotation } from './member-rotation.ts';
-import { MissingRoutes } from './missing-routes.ts';
+import { MissingRoutes, OBSERVATIONS_ROUTE } from './missing-routes.ts';
 import { MonitorClient } from './monitor-client.ts';
 import { monitorUrl } from './peer-targets.ts';
 
@@ -97,6 +97,11 @@ export class Links {
     for (const { members } of this.#all)
       for (const { name, url } of members) if (name === monitor) return url;
     return null;
+  }
+
+  /** Returns true unless a monitor is known to have only verdicts. */
+  sendsReports(monitor: MonitorName): boolean {
+    return !this.missing.has(this.urlOf(monitor) ?? '', OBSERVATIONS_ROUTE);
   }
 
   /** Returns true if a monitor has responded to its last poll, or has had none yet. */

@@ -1,8 +1,9 @@
+import { FORGET_MS } from '../verdicts/timing.ts';
+
 /** A monitor is asked again for a route after this long, because it may have been upgraded. It may log each request. */
 const PAUSE_MS = 15_000;
 
-/** A monitor that has not been asked for this long has left the CDN. */
-const FORGET_MS = 600_000;
+export const OBSERVATIONS_ROUTE = '/api/observations';
 
 /** Remembers which routes the Go monitors and earlier releases lack. A monitor is named by its base URL. */
 export class MissingRoutes {

@@ -4,6 +4,7 @@ import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { PeerStates } from '../../peers/peer-states.ts';
+import { threeReportsMs, twoReportsMs } from '../verdicts/timing.ts';
 import { Handover } from './handover.ts';
 import { MemberLiveness, type MemberPollOutcome } from './member-liveness.ts';
 import { membersOf, Responsibility } from './responsibility.ts';
@@ -84,10 +85,10 @@ export class CacheOwnership {
    * @returns true if the ownership changed
    */
   recordReport(reporter: Reporter, caches: Iterable<CacheName>, nowMs: number): boolean {
-    if (this.#handover.size === 0) return false;
+    if (this.#config === null || this.#handover.size === 0) return false;
     const handedOver: CacheName[] = [];
     // Others may still repeat the former owner's verdict for this long after a change.
-    const echoMs = 2 * (this.#config?.peerIntervalMs ?? 0);
+    const echoMs = twoReportsMs(this.#config);
     for (const cache of caches) {
       const leavingMs = this.#handover.leavingForMs(cache, nowMs);
       if (leavingMs !== null && leavingMs > echoMs && this.#isOwner(reporter, cache)) {
@@ -186,7 +187,7 @@ export class CacheOwnership {
     const { assignment, peerIntervalMs = 0 } = this.#config ?? {};
     const heard =
       assignment?.groups.filter(
-        ({ name }) => name !== assignment.group && news.silenceMs(name) < 3 * peerIntervalMs,
+        ({ name }) => name !== assignment.group && news.silenceMs(name) < threeReportsMs({ peerIntervalMs }),
       ) ?? [];
     return (
       heard.some(({ name }) => this.#isOwner({ kind: 'group', name }, cache)) ||

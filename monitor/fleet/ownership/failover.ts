@@ -1,9 +1,7 @@
 import type { GroupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-
-/** `tick` runs every second. A longer gap means that this process was stopped or its clock was changed. */
-const MAX_PAUSE_MS = 5000;
+import { MAX_DELAY_MS } from '../verdicts/timing.ts';
 
 /** Returns the time after which a stand-in replaces a silent group or site. */
 export const longestFailoverMs = ({ groupFailoverMs, site }: MonitorSettings): number =>
@@ -37,7 +35,8 @@ export class UnreachableGroups {
   tick(nowMs: number, afterMs: number, silenceMs: (group: GroupName) => number): boolean {
     const pauseMs = nowMs - (this.#tickedMs ?? nowMs);
     this.#tickedMs = nowMs;
-    const countedMs = pauseMs >= 0 && pauseMs <= MAX_PAUSE_MS ? pauseMs : 0;
+    // This runs every second. A long gap means that the process was stopped or its clock was changed.
+    const countedMs = pauseMs >= 0 && pauseMs <= MAX_DELAY_MS ? pauseMs : 0;
     const firstMs = this.#countsEarlierSilence ? Number.POSITIVE_INFINITY : 0;
     for (const [name, forMs] of this.#silentForMs)
       this.#silentForMs.set(name, Math.min(forMs === null ? firstMs : forMs + countedMs, silenceMs(name)));

@@ -20,6 +20,12 @@ export interface Takeover {
   readonly cause: 'silent' | 'split' | 'unreachable' | 'unreported';
 }
 
+/** Returns the cause of a takeover, for the timeline and the log. */
+export function takeoverText({ cause }: Takeover, owner: string): string {
+  if (cause === 'split') return `${owner} splits the CDN differently`;
+  return cause === 'unreachable' ? `${owner} cannot reach some of its caches` : `no report from ${owner}`;
+}
+
 /** The monitors that are alive. This can change without a new assignment. */
 export interface Presence {
   /** The live members of this monitor's group. This monitor always counts as live. */

@@ -2,10 +2,10 @@
 
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/strings.ts';
-import { NEAR_MS } from '../verdicts/deputies.ts';
+import type { Address, ObservedCache } from '../verdicts/address.ts';
 import { isAnswer, type Observation, type Observer } from '../verdicts/observation.ts';
-import type { Address, ObservedCache } from '../verdicts/observed-cache.ts';
 import { type Observers, pathKey } from '../verdicts/observers.ts';
+import { JITTER_MS } from '../verdicts/timing.ts';
 
 export interface Neglect {
   /** The addresses in service that answer other monitors, but not the polls of their owner. */
@@ -37,7 +37,7 @@ export function neglectedAddresses(
       isPathLost ||= lostPaths.some(isOwners);
     }
   }
-  const isFull = (one: Observation): boolean => one.isScheduled && isAnswer(one) && !one.observer.isOlder;
+  const isFull = (one: Observation): boolean => one.isScheduled && isAnswer(one) && !one.isVerdict;
   return {
     addresses,
     isPathLost,
@@ -49,7 +49,7 @@ export interface Choice extends Pick<Neglect, 'addresses'> {
   readonly cachegroup: CachegroupName;
   /** The monitors whose groups may be chosen. */
   readonly monitors: readonly Observer[];
-  readonly observers: Pick<Observers, 'isWitness'>;
+  readonly observers: Pick<Observers, 'normallyReaches'>;
   /** A lower number is better. */
   readonly rankOf: (group: GroupName) => number;
   /** As in `timing.ts`. */
@@ -88,10 +88,10 @@ export function chooseStandIn({
     const order = [
       Number(members.every((one) => reachesNoCache(one, maxSilenceMs))),
       addresses.filter((address) => address.lostPaths.some(isMember) && !answers(address)).length,
-      -paths.filter((path) => members.some((one) => observers.isWitness(one, path))).length,
+      -paths.filter((path) => members.some((one) => observers.normallyReaches(one, path))).length,
       rankOf(group),
       Number(!hasAnswer),
-      Math.floor(probeMs / NEAR_MS),
+      Math.floor(probeMs / JITTER_MS),
       stableHash(`${group} ${cachegroup}`),
     ];
     return { group, order };

@@ -5,9 +5,9 @@ import { monitorName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import type { Placement } from '../../../common/sites/split.ts';
 import { OWN_SITE, type SiteSplit } from '../reports/other-sites.ts';
-import type { Knowledge } from '../reports/report-reader.ts';
+import type { Knowledge } from '../verdicts/knowledge.ts';
 import { NEVER, type Observer } from '../verdicts/observation.ts';
-import { maxSilenceMs } from '../verdicts/timing.ts';
+import { maxSilenceMs, newsMs } from '../verdicts/timing.ts';
 import { UnreachableGroups } from './failover.ts';
 import type { Responsibility, Takeover } from './responsibility.ts';
 import { chooseStandIn, neglectedAddresses } from './stand-in.ts';
@@ -34,7 +34,7 @@ export interface TakeoverConfig {
 
 /** What this monitor knows of the other groups now. */
 export interface GroupNews {
-  knowledge(): Knowledge;
+  readonly known: Readonly<Knowledge>;
   /** Returns the time since the latest news of a group, which may have come through a third one. */
   silenceMs(group: GroupName): number;
   /** Returns true once a request to the site has ended, and the first ones to all others. */
@@ -42,9 +42,6 @@ export interface GroupNews {
   /** Returns null if the site does not respond to this monitor. */
   splitOf(site: GroupName): SiteSplit | null;
 }
-
-/** A stand-in is replaced after this many peer intervals without news, which allows for a third group in between. */
-const HEARD_INTERVALS = 4;
 
 /**
  * Finds the cachegroups that their owner does not monitor, and chooses one group for each. Monitors that hear each
@@ -85,22 +82,24 @@ export class Takeovers {
 
   /** Returns true if `current` has changed. */
   tick(config: TakeoverConfig, responsibility: Responsibility, nowMs: number): boolean {
-    const { assignment, sites, groupFailoverMs, peerIntervalMs } = config;
-    const { knowledge, silenceMs, hasAsked } = this.#news;
+    const { assignment, sites, groupFailoverMs } = config;
+    const news = this.#news;
+    const silenceMs = (group: GroupName): number => news.silenceMs(group);
     const staffed = assignment.groups.filter(
       ({ name, members }) => name !== assignment.group && members.length > 0,
     );
     this.#groups.track(staffed.flatMap(({ name, isSite }) => (isSite ? [] : name)));
     this.#groups.tick(nowMs, groupFailoverMs, silenceMs);
-    this.#sites.track(sites?.others.filter(hasAsked) ?? []);
+    this.#sites.track(sites?.others.filter((site) => news.hasAsked(site)) ?? []);
     this.#sites.tick(nowMs, sites?.failoverMs ?? 0, silenceMs);
 
-    const { self, observers, caches } = knowledge();
+    const { self, observers, caches, silence } = news.known;
     const names = new Set([assignment.group, ...staffed.map(({ name }) => name)]);
-    const heardSinceMs = self.heardMs - HEARD_INTERVALS * peerIntervalMs;
+    // A stand-in without current news is replaced.
+    const heardSinceMs = self.heardMs - newsMs(config);
     const heard = observers
       .heardSince(heardSinceMs)
-      .filter(({ isOlder, group }) => !isOlder && names.has(group));
+      .filter(({ sharesPaths, group }) => sharesPaths && names.has(group));
     const [before, neglectedMs] = [this.#current, this.#neglectedMs];
     const current = new Map<CachegroupName, Takeover>();
     this.#neglectedMs = new Map();
@@ -119,7 +118,7 @@ export class Takeovers {
       const wasUnpolled = (this.#unpolledMs.get(cachegroup) ?? NEVER) >= heardSinceMs;
       // A silent site has its own failover time.
       const isSiteSilent = owners.some(
-        (one) => sites?.others.includes(one) && silenceMs(one) > caches.silence.limitMs,
+        (one) => sites?.others.includes(one) && silenceMs(one) > silence.limitMs,
       );
       const isOverdue = wasUnpolled && !isSiteSilent && self.heardMs - sinceMs >= groupFailoverMs;
       const absences = owners.map((owner) => this.#absence(owner, cachegroup));

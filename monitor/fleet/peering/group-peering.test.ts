@@ -11,7 +11,8 @@ import { sample } from '../../testing/configs.ts';
 import { verdictsOf } from '../../testing/group-verdicts.ts';
 import { linksOf } from '../../testing/links.ts';
 import { httpServer } from '../../testing/servers.ts';
-import { OBSERVATIONS_ROUTE, type ReportRequest, readReportRequest } from '../reports/report-format.ts';
+import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
+import { type ReportRequest, readReportRequest } from '../reports/report-format.ts';
 import { GroupPeering } from './group-peering.ts';
 
 const options = {
@@ -70,7 +71,7 @@ async function reportingGroup(
   t: TestContext,
   send = (response: ServerResponse, body: string): unknown => response.end(body),
 ) {
-  const { verdicts, poll } = verdictsOf('apac');
+  const { reports, poll } = verdictsOf('apac');
   const paths = new Set<string>();
   const requests: ReportRequest[] = [];
   const group = await groupOf(t, apac, ({ url = '' }, response) => {
@@ -78,7 +79,7 @@ async function reportingGroup(
     paths.add(pathname);
     if (pathname !== OBSERVATIONS_ROUTE) return void response.writeHead(404).end();
     const request = readReportRequest(searchParams.get('request') ?? undefined);
-    const body = JSON.stringify(verdicts.reports.report(request));
+    const body = JSON.stringify(reports.answer(request));
     // The first request only tests for the route.
     if (request.monitor === '') return void response.end(body);
     requests.push(request);
@@ -91,8 +92,9 @@ async function reportingGroup(
 function peeringOf(t: TestContext, onFault = (error: unknown): unknown => assert.fail(String(error))) {
   const emea = verdictsOf('emea');
   const answers: string[][] = [];
+  const links = linksOf(t);
   const peering = new GroupPeering({
-    links: linksOf(t),
+    links,
     ...emea,
     userAgent: 'traffic_monitor/1.2.3',
     onEvent: () => {},
@@ -100,13 +102,13 @@ function peeringOf(t: TestContext, onFault = (error: unknown): unknown => assert
     onFault,
   });
   t.after(() => peering.stop());
-  return { peering, answers, verdicts: emea.verdicts, verdict: () => emea.states.get(edge1)?.verdict };
+  return { peering, answers, links, reports: emea.reports, verdict: () => emea.states.get(edge1)?.verdict };
 }
 
 describe('the report of another group', () => {
   it('is fetched and merged', async (t) => {
     const { group, poll, paths, requests } = await reportingGroup(t);
-    const { peering, answers, verdict } = peeringOf(t);
+    const { peering, links, answers, verdict } = peeringOf(t);
     peering.apply([group], null, options);
     assert.equal(peering.waitingReason(), 'some groups not asked yet: apac');
     await until('the group has answered', () => answers.length > 0);
@@ -115,7 +117,7 @@ describe('the report of another group', () => {
       [requests[0]?.group, requests[0]?.monitor, requests[0]?.isWhole],
       ['emea', 'emea-0', true],
     );
-    assert.deepEqual([peering.waitingReason(), peering.isOlder(monitorName('apac-0'))], [null, false]);
+    assert.deepEqual([peering.waitingReason(), links.sendsReports(monitorName('apac-0'))], [null, true]);
 
     poll({ kind: 'sample', sample: sample({ notAvailable: true }) });
     await until('the cache is down', () => verdict()?.isAvailable === false);
@@ -143,9 +145,9 @@ describe('the report of another group', () => {
   it('is fetched again after an internal error', async (t) => {
     const { group } = await reportingGroup(t);
     const faults: unknown[] = [];
-    const { peering, answers, verdicts } = peeringOf(t, (error) => faults.push(error));
+    const { peering, answers, reports } = peeringOf(t, (error) => faults.push(error));
     const bug = new Error('a bug');
-    t.mock.method(verdicts.reports, 'request').mock.mockImplementationOnce(() => assert.fail(bug));
+    t.mock.method(reports, 'request').mock.mockImplementationOnce(() => assert.fail(bug));
     peering.apply([group], null, options);
     await until('the group has answered', () => answers.length > 0);
     assert.deepEqual(faults, [bug]);
@@ -160,11 +162,11 @@ describe('the report of another group', () => {
         if (url === '/publish/CrStates?local') response.end(states);
         else response.writeHead(status).end(body);
       });
-      const { peering, answers, verdict } = peeringOf(t);
+      const { peering, links, answers, verdict } = peeringOf(t);
       peering.apply([group], null, options);
       await until('the group was polled', () => peering.waitingReason() === null);
       assert.deepEqual([answers[0], verdict()?.isAvailable], [[apac, edge1], true]);
-      assert.equal(peering.isOlder(monitorName('apac-0')), true);
+      assert.equal(links.sendsReports(monitorName('apac-0')), false);
     });
   }
 
@@ -185,12 +187,12 @@ describe('the report of another group', () => {
       response.writeHead(isFailing ? 503 : 200).end(states),
     );
     const { group, requests } = await reportingGroup(t);
-    const { peering } = peeringOf(t);
+    const { peering, links } = peeringOf(t);
     peering.apply([amer, group], null, options);
     await until('a relay is requested', () => requests.some(({ relay }) => relay.length > 0));
     const first = requests.find(({ relay }) => relay.length > 0);
     assert.deepEqual([first?.relay, first?.isWhole], [['amer'], true]);
-    assert.equal(peering.isOlder(monitorName('amer-0')), false);
+    assert.equal(links.sendsReports(monitorName('amer-0')), true);
     isFailing = false;
     await until('no relay is requested', () => requests.at(-1)?.relay.length === 0);
   });
@@ -234,12 +236,12 @@ describe('a slow report', () => {
   });
 
   it('fails when it stalls', async (t) => {
-    const { peering, answers, body, write, pass } = await slowReport(t);
+    const { peering, links, answers, body, write, pass } = await slowReport(t);
     await write(body.slice(0, 5));
     pass(1.1 * options.timeoutMs);
     await until('the group was polled', () => peering.waitingReason() === null);
     assert.match(peering.states.get(apac)?.error ?? '', /deadline exceeded/);
-    assert.deepEqual([answers, peering.isOlder(monitorName('apac-0'))], [[], false]);
+    assert.deepEqual([answers, links.sendsReports(monitorName('apac-0'))], [[], true]);
   });
 });
 

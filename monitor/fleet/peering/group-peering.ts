@@ -7,7 +7,6 @@ import type { AvailabilityEvent } from '../../health/events.ts';
 import { described } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
 import { reasonOf } from '../../parse/unreadable.ts';
-import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.ts';
 import { NO_ANSWER, type PeerOpinion } from '../../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
@@ -20,11 +19,13 @@ import { fetchFailure } from '../../poll/fetch-failure.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import { changeListeners, type OnNews } from '../links/change-listener.ts';
 import type { Links, Member } from '../links/links.ts';
+import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 import { isSiteUrl, siteOfGroup } from '../links/site-names.ts';
-import { OBSERVATIONS_ROUTE, type ReportRequest } from '../reports/report-format.ts';
-import type { CdnVerdicts } from '../verdicts/cdn-verdicts.ts';
+import type { ReportExchange } from '../reports/report-exchange.ts';
+import type { ReportRequest } from '../reports/report-format.ts';
+import type { Verdicts } from '../verdicts/knowledge.ts';
 import { NEVER, type Observation } from '../verdicts/observation.ts';
-import { PROBE_INTERVAL_MS } from '../verdicts/probes.ts';
+import { HOP_MS, PROBE_INTERVAL_MS } from '../verdicts/timing.ts';
 import { GroupPoller, type GroupResult } from './group-poller.ts';
 import { parsePeerPoll } from './parse-peer-poll.ts';
 import type { PeerPollOptions } from './peer-poller.ts';
@@ -35,19 +36,13 @@ export interface GroupPeeringOptions {
   readonly userAgent: string;
   readonly self: MonitorName;
   readonly links: Links;
-  readonly snapshots?: OtherSnapshots;
-  readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'reports'> & {
-    readonly older: Pick<OlderMonitors, 'receive' | 'coversCdn'>;
-  };
-  /**
-   * A developer's monitor requests the whole CDN, because the others may run in legacy mode. It does not
-   * listen for change notifications, to keep their load low.
-   */
+  readonly verdicts: Verdicts;
+  readonly reports: Pick<ReportExchange, 'request' | 'receive'>;
+  readonly older: Pick<OlderMonitors, 'verdictsPath' | 'receiveGroup'>;
+  /** A developer's monitor asks for no reports and no change notifications, to keep the others' load low. */
   readonly isDeveloperMonitor?: boolean;
   /** The log for warnings while no running monitor answers a developer's monitor. */
   readonly log?: Log;
-  /** Returns `EventLoopStalls.stretch`. The default is 1. */
-  readonly stretch?: () => number;
   readonly onEvent: (event: AvailabilityEvent) => void;
   /** Called with the caches whose state a group knows from its own polls. */
   readonly onAnswer: (group: GroupName, caches: Iterable<CacheName>, timeMs: number) => void;
@@ -58,15 +53,11 @@ export interface GroupPeeringOptions {
   readonly onFault: (error: unknown) => void;
 }
 
-/** If a group has not responded for this long, plus two round trips, the others are asked for its news. */
-const OVERDUE_MS = 500;
-
 /** Polls members of the other groups, and keeps what each group reports. */
 export class GroupPeering {
   readonly states: PeerStates<GroupName>;
   readonly #options: GroupPeeringOptions;
   readonly #poller: GroupPoller;
-  readonly #stretch: () => number;
   /** Allows one warning per reason until a monitor answers. */
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
   /** The last answers of groups and their members, in ms since the epoch. */
@@ -91,14 +82,13 @@ export class GroupPeering {
 
   constructor(options: GroupPeeringOptions) {
     this.#options = options;
-    this.#stretch = options.stretch ?? (() => 1);
     this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
     this.#poller = new GroupPoller({
       userAgent: options.userAgent,
       links: options.links,
-      verdictsPath: `/publish/CrStates${options.isDeveloperMonitor === true ? '' : '?local'}`,
+      verdictsPath: (member) => options.older.verdictsPath(member),
       seed: `${options.self} groups`,
-      stretch: this.#stretch,
+      stretch: () => options.verdicts.known.stretch,
       ...(options.isDeveloperMonitor === true
         ? {}
         : {
@@ -163,12 +153,6 @@ export class GroupPeering {
     return this.#poller.newsDelayMs;
   }
 
-  /** Returns true if a monitor has been found to send no reports. */
-  isOlder(member: MonitorName): boolean {
-    const { links } = this.#options;
-    return links.missing.has(links.urlOf(member) ?? '', OBSERVATIONS_ROUTE);
-  }
-
   /** Names the groups that have not been polled yet. One of them may be the only one that reaches a cache. */
   waitingReason(): string | null {
     const names = this.#unpolled.size === 0 ? null : [...this.#unpolled].join(', ');
@@ -183,6 +167,10 @@ export class GroupPeering {
   /** Returns the result of the last request to a member, if there was one. */
   memberContact(member: MonitorName): PeerContact | undefined {
     return this.#contacts.get(member);
+  }
+
+  isReachable(group: GroupName): boolean {
+    return this.states.get(group)?.isAvailable === true;
   }
 
   lastFailure(member: MonitorName): ReportFailure | null {
@@ -201,36 +189,33 @@ export class GroupPeering {
   /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
   async #fetchReport(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
     const { name, url } = member;
-    const { verdicts, links } = this.#options;
-    const { roundTripMs } = verdicts.network;
+    const { verdicts, reports, links } = this.#options;
+    const { roundTripMs } = verdicts.known.network;
     const site = isSiteUrl(url) ? siteOfGroup(group) : undefined;
     // A new connection, its TLS handshake and a lost packet cost a round trip each.
-    const timeoutMs = this.#stretch() * this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
+    const timeoutMs = verdicts.known.stretch * this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
     const fetch = (request: Partial<ReportRequest>): Promise<ReportOutcome> =>
-      fetchReport(links.client, url, request, { cdn: verdicts.cdn, site }, timeoutMs);
+      fetchReport(links.client, url, request, { cdn: verdicts.known.config.cdn, site }, timeoutMs);
     // An older monitor logs each request, so it only ever gets this short one.
     const test = this.#fetched.has(name) || site !== undefined ? null : await fetch({ isWhole: false });
     if (test?.kind === 'failure') return test;
-    const relay = this.#relays.toAsk(group, this.#unheardGroups());
+    const relay = this.#relays.choose(group, this.#unheardGroups());
     const last = this.#fetched.get(name);
-    const isWhole = !isEarly || last === undefined || relay.some((one) => !last.relay.includes(one));
+    const hasNewRelay = relay.some((other) => !last?.relay.includes(other));
+    const isWhole = !isEarly || last === undefined || hasNewRelay;
     const nowMs = monotonicNow();
     const source = group === this.#own?.name ? name : group;
-    const hasNewRelay = relay.some((one) => !last?.relay.includes(one));
     const wantsPaths =
       isWhole && (hasNewRelay || nowMs - (this.#pathsMs.get(source) ?? NEVER) >= PROBE_INTERVAL_MS);
     const wanted = { isWhole, cursor: last?.cursor ?? 0, relay, ...(isWhole && { wantsPaths }) };
     if (!this.#askedMs.has(group)) this.#askedMs.set(group, nowMs);
-    const outcome = await fetch(verdicts.reports.request(group, wanted, last?.cursorOf));
-    if (outcome.kind === 'report') this.#relays.record(group, relay, outcome.report.reached ?? []);
-    if (outcome.kind === 'report' && wantsPaths) this.#pathsMs.set(source, nowMs);
-    if (outcome.kind === 'report')
-      this.#fetched.set(name, {
-        cursor: outcome.report.cursor,
-        cursorOf: outcome.report.site?.monitor,
-        relay,
-      });
-    else if (outcome.isUnknownRoute) {
+    const outcome = await fetch(reports.request(group, wanted, last?.cursorOf));
+    if (outcome.kind === 'report') {
+      const { reached = [], cursor, site: from } = outcome.report;
+      this.#relays.record(group, relay, reached);
+      if (wantsPaths) this.#pathsMs.set(source, nowMs);
+      this.#fetched.set(name, { cursor, cursorOf: from?.monitor, relay });
+    } else if (outcome.isUnknownRoute) {
       // A proxy may have sent one error page, so only the test decides that a monitor is older.
       if (this.#fetched.delete(name)) return this.#fetchReport(group, member, isEarly);
       return { ...outcome, isUnknownRoute: false };
@@ -245,14 +230,13 @@ export class GroupPeering {
     return { kind: 'failure', failure, isUnknownRoute: false };
   }
 
-  /** Returns the groups that fail or are overdue, and this monitor's own if one of its members fails. */
+  /** Returns the groups that need a relay: those that fail or are overdue, and the own if one of its members fails. */
   #unheardGroups(): readonly GroupName[] {
-    const { network } = this.#options.verdicts;
+    const { network, stretch } = this.#options.verdicts.known;
     const nowMs = monotonicNow();
     // A monitor that is short of CPU finds every group overdue, and must not ask for more.
     const isOverdue = (group: GroupName): boolean =>
-      this.#stretch() === 1 &&
-      nowMs - (this.#askedMs.get(group) ?? nowMs) > OVERDUE_MS + 2 * network.roundTripTo(group);
+      stretch === 1 && nowMs - (this.#askedMs.get(group) ?? nowMs) > HOP_MS + 2 * network.roundTripTo(group);
     const failing = this.states.sorted.flatMap(({ name, error }) =>
       error !== null || isOverdue(name) ? name : [],
     );
@@ -268,15 +252,14 @@ export class GroupPeering {
     if (error === null) this.#askedMs.delete(group);
     // The balancer of a dead site responds with 503 too.
     if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(result.url))
-      this.#options.verdicts.reports.groupIsStarting(group);
+      this.#options.verdicts.run({ kind: 'starting', group });
     this.#noteContact(member, error, endMs);
     if ('isUnknownRoute' in outcome) this.#failures.set(member, outcome);
     else this.#failures.delete(member);
     if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
     // One failed member does not make its group unreachable while there is another member to try. An
     // unreadable answer does not either: the last answer of another member counts until it expires.
-    const hasOther =
-      outcome.kind === 'failure' ? !isGroupUnreachable : this.states.get(group)?.isAvailable === true;
+    const hasOther = outcome.kind === 'failure' ? !isGroupUnreachable : this.isReachable(group);
     const isPartial = outcome.kind === 'report' && !outcome.isWhole;
     if (group !== this.#own?.name && (error === null ? !isPartial : !hasOther)) {
       this.states.record(polled);
@@ -299,22 +282,16 @@ export class GroupPeering {
     polled: PolledPeer<GroupName>;
     known: Iterable<CacheName>;
   } {
-    const { verdicts, isDeveloperMonitor } = this.#options;
+    const { reports, older } = this.#options;
     const times = { endMs, monotonicMs: monotonicNow() };
     if (outcome.kind !== 'report') {
       const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
       const polled = parsePeerPoll(group, shownUrl, { ...times, outcome });
       if (polled.outcome.kind === 'error') return { polled, known: [] };
-      const { answer } = polled.outcome;
-      const { caches } = withNamesHere(answer, this.#options.snapshots?.namesOf(member) ?? null);
-      verdicts.network.groupResponded(group, times.monotonicMs - durationMs, times.monotonicMs);
-      // In legacy mode, `?local` includes what the monitor has read from its peers, and so from this one.
-      const isLegacy = isDeveloperMonitor !== true && verdicts.older.coversCdn(answer.caches);
-      verdicts.older.receive(group, isLegacy ? member : '', caches, times.monotonicMs - durationMs);
-      this.#poller.asksForRaw(member, isLegacy);
-      return { polled, known: caches.keys() };
+      const sentMs = times.monotonicMs - durationMs;
+      return { polled, known: older.receiveGroup(group, member, polled.outcome.answer, sentMs) };
     }
-    const reported = verdicts.reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
+    const reported = reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
     const caches = new Map<CacheName, PeerOpinion>();
     const opinions = new Map<Observation, PeerOpinion>();
     const known: CacheName[] = [];

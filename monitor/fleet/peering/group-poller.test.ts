@@ -7,7 +7,7 @@ import { badStatus } from '../../poll/fetch-failure.ts';
 import { linksOf } from '../../testing/links.ts';
 import { onRequest, type RunningServer, tcpServer } from '../../testing/servers.ts';
 import type { Listen } from '../links/change-listener.ts';
-import { OBSERVATIONS_ROUTE } from '../reports/report-format.ts';
+import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 import { GroupPoller, type GroupPollerOptions, type GroupResult } from './group-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
 
@@ -66,7 +66,7 @@ function linkedPoller(
 ) {
   const links = linksOf(t);
   const poller = new GroupPoller({
-    ...{ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-1', verdictsPath: '/publish/CrStates?local' },
+    ...{ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-1', verdictsPath: () => '/publish/CrStates?local' },
     ...{ links, ...options },
   });
   t.after(() => poller.stop());

@@ -4,7 +4,7 @@ import type { FetchOutcome } from '../../poll/exchange.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../links/change-listener.ts';
 import type { Link, Links, Member } from '../links/links.ts';
-import { OBSERVATIONS_ROUTE } from '../reports/report-format.ts';
+import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 import { PeerConnection, type PeerPollOptions } from './peer-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
 
@@ -24,14 +24,14 @@ export interface GroupResult {
 export interface GroupPollerOptions {
   readonly userAgent: string;
   readonly links: Links;
-  /** The path at which a member without reports has the verdicts of its group. */
-  readonly verdictsPath: string;
+  /** Returns the path at which a member without reports has the verdicts of its group. */
+  readonly verdictsPath: (member: MonitorName) => string;
   /** Shifts the schedule, so that two monitors poll a group at different times. */
   readonly seed: string;
   /** Returns a factor for the pause between early polls. The default is 1. */
   readonly stretch?: () => number;
   readonly onResult: (result: GroupResult) => void;
-  /** If given, a member that announces a change is polled early. */
+  /** If given, a member is polled early after its notification of a change. */
   readonly listen?: Listen;
   /** If given, members are asked for a report, and only those without the route for verdicts. Never rejects. */
   readonly fetchReport?: (group: GroupName, member: Member, isEarly: boolean) => Promise<ReportOutcome>;
@@ -43,9 +43,9 @@ interface PolledGroup {
   /** One per member and view of CrStates. */
   readonly connections: Map<string, PeerConnection>;
   readonly early: EarlyPolls;
-  /** The one member whose announcements this monitor listens to. It announces for its whole group. */
-  announcer: { readonly member: Member; readonly listener: ReturnType<Listen> | undefined } | null;
-  /** True if it has announced a change that no poll has fetched yet. */
+  /** This monitor listens to one member, which notifies it for the whole group. */
+  stream: { readonly member: Member; readonly listener: ReturnType<Listen> | undefined } | null;
+  /** True if the stream has shown a change that no poll has fetched yet. */
   hasNews: boolean;
   /** The start of the last early poll. */
   earlyMs: number;
@@ -69,7 +69,6 @@ const MAX_IDLE_INTERVALS = 20;
 /** Polls one member of each other group per interval, round-robin. If that member fails, it polls another one. */
 export class GroupPoller {
   readonly #options: GroupPollerOptions;
-  readonly #rawMembers = new Set<string>();
   readonly #loop = new PollLoop<Link, PeerPollOptions, PolledGroup>({
     nameOf: ({ name }) => name,
     isSame: (a, b) => a === b,
@@ -77,7 +76,7 @@ export class GroupPoller {
     close: (polled) => {
       polled.isClosed = true;
       polled.early.close();
-      polled.announcer?.listener?.close();
+      polled.stream?.listener?.close();
       for (const connection of polled.connections.values()) connection.close();
       for (const { name } of polled.target.members) polled.target.rotation.abandoned(name);
     },
@@ -109,11 +108,6 @@ export class GroupPoller {
     return Math.max(crowdedMs, EARLY_REPORT_SPACING_MS * ((this.#options.stretch?.() ?? 1) - 1));
   }
 
-  /** Sets whether an older member is asked only for its own polls, instead of the verdicts of its group. */
-  asksForRaw(member: MonitorName, isRaw: boolean): void {
-    this.#rawMembers[isRaw ? 'add' : 'delete'](member);
-  }
-
   /** Makes the next poll of a member use a new connection. Call it after an answer that cannot be used. */
   reconnect(group: GroupName, url: string): void {
     this.#loop.states.get(group)?.connections.get(url)?.reconnect();
@@ -123,25 +117,19 @@ export class GroupPoller {
     this.#loop.stop();
   }
 
-  #isOlder({ url }: Member): boolean {
-    return this.#options.links.missing.has(url, OBSERVATIONS_ROUTE);
-  }
-
-  #verdictsUrl({ name, url }: Member): string {
-    return url + (this.#rawMembers.has(name) ? '/publish/CrStates?raw' : this.#options.verdictsPath);
+  #sendsReports({ url }: Member): boolean {
+    return !this.#options.links.missing.has(url, OBSERVATIONS_ROUTE);
   }
 
   #open(target: Link, options: PeerPollOptions): PolledGroup {
     const spacingMs = (): number => {
       const wholeMs = earlySpacingMs(options.intervalMs, this.#loop.states.size);
-      const hasOlder = target.members.some((member) => this.#isOlder(member));
-      return (hasOlder ? wholeMs : Math.min(wholeMs, EARLY_REPORT_SPACING_MS)) + this.newsDelayMs;
+      const hasReports = target.members.every((member) => this.#sendsReports(member));
+      return (hasReports ? Math.min(wholeMs, EARLY_REPORT_SPACING_MS) : wholeMs) + this.newsDelayMs;
     };
     const early = new EarlyPolls(spacingMs, () => {
       if (this.#mustWait(target)) return false;
-      const member = target.rotation.startEarly(
-        polled.hasNews ? (polled.announcer?.member.name ?? null) : null,
-      );
+      const member = target.rotation.startEarly(polled.hasNews ? (polled.stream?.member.name ?? null) : null);
       if (member === null) return false;
       polled.hasNews = false;
       polled.earlyMs = performance.now();
@@ -150,7 +138,7 @@ export class GroupPoller {
     });
     const polled: PolledGroup = {
       ...{ target, options, early, connections: new Map() },
-      announcer: null,
+      stream: null,
       hasNews: false,
       earlyMs: Number.NEGATIVE_INFINITY,
       isTickDue: false,
@@ -177,15 +165,15 @@ export class GroupPoller {
       polled.hasNews = true;
       polled.early.request();
     };
-    polled.announcer?.listener?.close();
-    polled.announcer = { member, listener: this.#options.listen?.(member.url, onChange) };
+    polled.stream?.listener?.close();
+    polled.stream = { member, listener: this.#options.listen?.(member.url, onChange) };
   }
 
   /** Returns true if a member that has just responded should become the one that this monitor listens to. */
-  #isBetterAnnouncer({ announcer, target }: PolledGroup, member: Member): boolean {
+  #shouldListenTo({ stream, target }: PolledGroup, member: Member): boolean {
     // After an outage the listener may be waiting to reconnect, or on a dead connection.
-    if (announcer === null || !target.rotation.isAnswering(announcer.member.name)) return true;
-    return this.#isOlder(announcer.member) && !this.#isOlder(member);
+    if (stream === null || !target.rotation.isAnswering(stream.member.name)) return true;
+    return !this.#sendsReports(stream.member) && this.#sendsReports(member);
   }
 
   #poll(polled: PolledGroup, memberName: string, isEarly: boolean): void {
@@ -193,11 +181,11 @@ export class GroupPoller {
     const member = members.find(({ name }) => name === memberName);
     if (member === undefined || polled.isClosed) return;
     const startMs = performance.now();
-    const url = this.#verdictsUrl(member);
+    const url = member.url + this.#options.verdictsPath(member.name);
     this.#fetch(polled, member, url, isEarly, (outcome) => {
       if (polled.isClosed) return;
       const hasFailed = outcome?.kind === 'failure';
-      if (!hasFailed && this.#isBetterAnnouncer(polled, member)) this.#listen(polled, member);
+      if (!hasFailed && this.#shouldListenTo(polled, member)) this.#listen(polled, member);
       const substitute = hasFailed ? rotation.failed(memberName) : null;
       if (!hasFailed) rotation.succeeded(memberName);
       if (isEarly && polled.isTickDue && !hasFailed) this.#tick(polled);
@@ -213,7 +201,7 @@ export class GroupPoller {
     });
   }
 
-  /** Fetches a member's report, or else its verdicts. The outcome is null for an older member of the own group. */
+  /** Fetches a member's report, or else its verdicts. The outcome is null for a member of the own group without reports. */
   #fetch(
     polled: PolledGroup,
     member: Member,
@@ -234,9 +222,9 @@ export class GroupPoller {
     }
     void fetchReport(target.group, member, isEarly).then((outcome) => {
       if (outcome.kind === 'report') links.missing.delete(member.url, OBSERVATIONS_ROUTE);
-      else if (outcome.isUnknownRoute || this.#isOlder(member))
+      else if (outcome.isUnknownRoute || !this.#sendsReports(member))
         links.missing.add(member.url, OBSERVATIONS_ROUTE);
-      if (this.#isOlder(member)) fetchVerdicts();
+      if (!this.#sendsReports(member)) fetchVerdicts();
       else done(outcome);
     });
   }

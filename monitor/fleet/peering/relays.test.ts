@@ -9,7 +9,7 @@ const groups = ['a', 'b', 'c', 'd'].map(groupName);
 it('all groups are asked until two reach the unheard one, and again when one of these fails', () => {
   const relays = new Relays();
   const asked = (unheard = [far]): string =>
-    groups.filter((via) => relays.toAsk(via, unheard).includes(far)).join('');
+    groups.filter((via) => relays.choose(via, unheard).includes(far)).join('');
   assert.equal(asked(), 'abcd');
   for (const via of groups) relays.record(via, [far], via === 'b' || via === 'd' ? [far] : []);
   assert.equal(asked(), 'bd');

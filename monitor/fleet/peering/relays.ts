@@ -8,8 +8,8 @@ const RELAYS = 2;
 export class Relays {
   readonly #byGroup = new Map<GroupName, Set<GroupName>>();
 
-  /** Returns those of the unheard groups that `via` should relay. */
-  toAsk(via: GroupName, unheard: readonly GroupName[]): readonly GroupName[] {
+  /** Forgets the groups that are heard again, and returns those of the others that `via` should relay. */
+  choose(via: GroupName, unheard: readonly GroupName[]): readonly GroupName[] {
     keepOnly(this.#byGroup, new Set(unheard));
     return unheard.filter((group) => {
       const relays = [...(this.#byGroup.get(group) ?? [])].filter((one) => !unheard.includes(one));

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { parseQuery } from '../../serve/http/url.ts';
 import { createSiteRoutes } from '../../serve/routing/routes.ts';
 import type { Served } from '../../serve/served.ts';
-import { OBSERVATIONS_ROUTE } from '../reports/report-format.ts';
+import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 
 it('a report that has used up an iteration of the event loop makes the next one wait', async (t) => {
   let nowMs = 0;

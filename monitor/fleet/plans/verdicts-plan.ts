@@ -3,7 +3,8 @@ import { usesNetwork } from '../../../common/snapshot/cache-probes.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type CachePlan, missingFamily } from '../../pipeline/cache-plan.ts';
 import { type PollTarget, planTargets } from '../../poll/poll-targets.ts';
-import type { CachePolling } from '../verdicts/observed-cache.ts';
+import type { CachePolling } from '../verdicts/address.ts';
+import { NO_SITES } from '../verdicts/places.ts';
 import type { VerdictsConfig } from '../verdicts/verdicts-config.ts';
 import type { GroupPlan } from './group-plan.ts';
 
@@ -55,7 +56,7 @@ export function planVerdicts(
     cdn: document.cdn,
     group: document.group,
     otherGroups: otherGroups.filter(({ members, isSite }) => members.length > 0 && !isSite).length,
-    sites: sites?.verdicts ?? null,
+    sites: sites?.verdicts ?? NO_SITES,
     protocol: settings.healthProtocol,
     pollingProtocol: settings.cachePollingProtocol,
     secondOpinionMs: settings.secondOpinionMs,

@@ -1,22 +1,12 @@
-import { type CachegroupName, type GroupName, groupName } from '../../../common/ids.ts';
+import { type GroupName, groupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { groupOfSite, siteOfGroup } from '../links/site-names.ts';
-import { hasAnswerSince, type Place } from '../verdicts/deputies.ts';
-import { NEVER, type Observer } from '../verdicts/observation.ts';
-import { type Observers, pathKey } from '../verdicts/observers.ts';
-import type { OwnNetwork } from '../verdicts/own-network.ts';
+import type { Knowledge } from '../verdicts/knowledge.ts';
+import type { Observer } from '../verdicts/observation.ts';
+import type { SitesConfig } from '../verdicts/places.ts';
+import { nameOutside } from '../verdicts/places.ts';
+import { siteNewsMs } from '../verdicts/timing.ts';
 import type { MonitorRow, Report, ReportRequest } from './report-format.ts';
-
-/** What verdicts need to know of the sites. */
-export interface SitesConfig {
-  readonly own: GroupName;
-  /** The hash of the split, and this site's cachegroups in it. */
-  readonly hash: string;
-  readonly share: readonly CachegroupName[];
-  readonly localGroups: readonly GroupName[];
-  /** The cachegroups of each other site, keyed by `groupOfSite`. */
-  readonly others: ReadonlyMap<GroupName, readonly CachegroupName[]>;
-}
 
 /** How another site splits the CDN. */
 export interface SiteSplit {
@@ -28,67 +18,32 @@ export interface SiteSplit {
 /** Stands for this monitor's site, whose own name may also be that of a group. */
 export const OWN_SITE = groupName('');
 
-/** News of a site counts for this many peer intervals, which allows for a third site in between. */
-const FRESH_INTERVALS = 5;
-
-const FAMILIES = ['ipv4', 'ipv6'] as const;
-
 /**
  * Translates requests and reports at the border of a site. Two clusters may use the same names for groups and
- * pods, so outside its site a monitor has the site as its group, and `GROUP/NAME` as its name. Without a
- * config, it passes everything on unchanged.
+ * pods, so outside its site a monitor has the site as its group, and `GROUP/NAME` as its name. Without
+ * sites, it passes everything on unchanged.
  */
 export class OtherSites {
-  #config: SitesConfig = { own: groupName(''), hash: '', share: [], localGroups: [], others: new Map() };
+  readonly #known: Pick<Knowledge, 'config' | 'network'>;
   readonly #splits = new Map<GroupName, SiteSplit & { readonly heardMs: number }>();
-  readonly #everHeard = new Set<GroupName>();
-  readonly #observers: Observers;
-  readonly #network: OwnNetwork;
-  #freshMs = 0;
 
-  constructor(observers: Observers, network: OwnNetwork) {
-    this.#observers = observers;
-    this.#network = network;
+  constructor(known: Pick<Knowledge, 'config' | 'network'>) {
+    this.#known = known;
   }
 
-  apply(config: SitesConfig, peerIntervalMs: number): void {
-    this.#config = config;
-    this.#freshMs = FRESH_INTERVALS * peerIntervalMs;
-    keepOnly(this.#splits, config.others);
+  get #config(): SitesConfig {
+    return this.#known.config.sites;
   }
 
   has(group: string): boolean {
     return this.#config.others.has(groupName(group));
   }
 
-  placeOf({ group, name }: Observer): Place {
-    const { own, others } = this.#config;
-    if (others.size === 0) return { area: group, group, name };
-    const [area, fullName] = name.includes('/')
-      ? [siteOfGroup(group), name]
-      : [own, nameOutside({ group, name })];
-    return { area, group: `${area}/${fullName.slice(0, fullName.lastIndexOf('/'))}`, name: fullName };
-  }
-
   /** Returns how a site splits the CDN, or null if it has not responded to this monitor lately. */
   splitOf(group: GroupName, nowMs: number): SiteSplit | null {
     const split = this.#splits.get(group);
-    if (split === undefined || nowMs - split.heardMs > this.#freshMs) return null;
+    if (split === undefined || nowMs - split.heardMs > siteNewsMs(this.#known.config)) return null;
     return split.hash === this.#config.hash ? { hash: split.hash, share: null } : split;
-  }
-
-  /**
-   * Tells `OwnNetwork` which sites should be heard. One that has never been is not running yet, unless this
-   * monitor cannot reach its caches either: then this site may be the one that is cut off.
-   */
-  tick(self: Observer): void {
-    for (const { group } of this.#observers.heardSince(0)) if (this.has(group)) this.#everHeard.add(group);
-    const reaches = (one: CachegroupName): boolean =>
-      FAMILIES.some((family) => hasAnswerSince(self, pathKey(family, one), NEVER));
-    const expected = [...this.#config.others].filter(
-      ([group, share]) => this.#everHeard.has(group) || (share.length > 0 && !share.some(reaches)),
-    );
-    this.#network.sites = new Set(expected.map(([group]) => group));
   }
 
   /** Returns the other groups whose observations go into a whole report. Another site gets all of this site's. */
@@ -121,7 +76,7 @@ export class OtherSites {
     const { own, hash, share, others } = this.#config;
     if (request.site === undefined) {
       const ages = [...others.keys()].map(
-        (one) => [one, Math.round(nowMs - this.#network.lastAskedMs(one))] as const,
+        (one) => [one, Math.round(nowMs - this.#known.network.lastAskedMs(one))] as const,
       );
       return ages.length === 0
         ? report
@@ -137,14 +92,11 @@ export class OtherSites {
     return { ...report, monitors, site: request.site.split === hash ? site : { ...site, share } };
   }
 
-  /** @param sentMs the start of the request */
-  reportIn(group: GroupName, report: Report, sentMs: number): Report {
+  /** Notes how another site splits the CDN, and returns its report with the names of this one. */
+  receive(group: GroupName, report: Report, sentMs: number): Report {
     const { own, localGroups } = this.#config;
-    if (!this.has(group)) {
-      for (const [site, ageMs] of report.askedBy ?? [])
-        if (this.has(site)) this.#network.groupAsked(groupName(site), sentMs - ageMs);
-      return report;
-    }
+    if (!this.has(group)) return report;
+    keepOnly(this.#splits, this.#config.others);
     const { split: hash = '', share } = report.site ?? {};
     this.#splits.set(group, { hash, share: share === undefined ? null : new Set(share), heardMs: sentMs });
     const monitors = report.monitors.map(([site, name, ...rest]): MonitorRow => {
@@ -155,6 +107,3 @@ export class OtherSites {
     return { ...report, monitors };
   }
 }
-
-const nameOutside = ({ group, name }: { readonly group: string; readonly name: string }): string =>
-  `${group}/${name}`;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Unreadable } from '../../parse/unreadable.ts';
-import { isReport, MAX_CHECK_REQUESTS, readReport, readReportRequest } from './report-format.ts';
+import { MAX_OPINION_REQUESTS } from '../verdicts/opinion-requests.ts';
+import { isReport, readReport, readReportRequest } from './report-format.ts';
 
 const monitor = ['apac', 'apac-0', false, false, 0, null, [['ipv4 cg-1', 10, null, 5]]];
 const observation = [0, 0, 0, 10, null, -10, -10];
@@ -69,7 +70,10 @@ describe('a request for a report', () => {
   });
 
   it('may have the maximum number of checks', () => {
-    assert.equal(read({ checks: Array(MAX_CHECK_REQUESTS).fill(check) }).checks.length, MAX_CHECK_REQUESTS);
+    assert.equal(
+      read({ checks: Array(MAX_OPINION_REQUESTS).fill(check) }).checks.length,
+      MAX_OPINION_REQUESTS,
+    );
   });
 
   it('must be a JSON object', () => {
@@ -85,7 +89,7 @@ describe('a request for a report', () => {
     ['a bad group to relay', { relay: ['apac', 1] }],
     ['a fractional date', { snapshotDate: 0.5 }],
     ['one bad check', { checks: [check, check.with(1, 'ipv5')] }],
-    ['too many checks', { checks: Array(MAX_CHECK_REQUESTS + 1).fill(check) }],
+    ['too many checks', { checks: Array(MAX_OPINION_REQUESTS + 1).fill(check) }],
   ];
   for (const [what, request] of bad) {
     it(`is refused whole if it has ${what}`, () => {

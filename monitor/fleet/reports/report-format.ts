@@ -7,6 +7,7 @@ import { isJsonObject } from '../../../common/json/fields.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { Findings } from '../../health/cause.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
+import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 import {
   age,
   checked,
@@ -21,14 +22,8 @@ import {
   text,
 } from '../links/shapes.ts';
 import type { Observation } from '../verdicts/observation.ts';
-
-export const OBSERVATIONS_ROUTE = '/api/observations';
-
-/** More would not fit into the request line that proxies allow. */
-export const MAX_CHECK_REQUESTS = 100;
-
-/** Asks a monitor to poll a cache, unless it has since the doubt began, and then every interval for a while. */
-export type CheckRequest = readonly [cache: string, family: Family, ageMs: number, lifetimeMs: number];
+import type { OpinionRequest } from '../verdicts/opinion-requests.ts';
+import { MAX_OPINION_REQUESTS } from '../verdicts/opinion-requests.ts';
 
 export interface ReportRequest {
   /** The monitor that asks. It is not sent its own observations. */
@@ -44,7 +39,7 @@ export interface ReportRequest {
   readonly snapshotDate: number;
   /** The same for a snapshot that is held back. Without it, the report has none. */
   readonly heldBackDate?: number;
-  readonly checks: readonly CheckRequest[];
+  readonly checks: readonly OpinionRequest[];
   /** The hash of its `Layout`. Version 0.2.0 sends none, and gets the changes of all groups instead of `relay`. */
   readonly layout?: string;
   /** If false, a whole report has only the paths that are in question. */
@@ -283,7 +278,7 @@ export function readReportRequest(json = '{}'): ReportRequest {
         site: optional(object({ split: text, cursorOf: text })),
       },
       checks: (list) =>
-        listOf(row(text, family, age, age))(list) && (list as unknown[]).length <= MAX_CHECK_REQUESTS,
+        listOf(row(text, family, age, age))(list) && (list as unknown[]).length <= MAX_OPINION_REQUESTS,
     },
   );
 }

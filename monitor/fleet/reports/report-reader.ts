@@ -1,24 +1,17 @@
-/** Adds the reports of other monitors to what this one knows. */
+/** Turns the reports of other monitors into inputs of the state machine. */
 
 import { type CacheName, cacheName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { described } from '../../health/findings.ts';
-import { parseStatusText } from '../../health/parse-status-text.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import type { NameHere } from '../../peers/other-snapshots.ts';
-import { isOlderVerdict, type OlderMonitors } from '../compat/older-monitors.ts';
-import { cannotMeasure, NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
-import type { ObservedCache } from '../verdicts/observed-cache.ts';
-import type { ObservedCaches } from '../verdicts/observed-caches.ts';
-import type { Observers } from '../verdicts/observers.ts';
+import { causeInReport } from '../compat/older-verdicts.ts';
+import type { ObservedCache } from '../verdicts/address.ts';
+import type { Verdicts } from '../verdicts/knowledge.ts';
+import type { Observed, ObserverNews } from '../verdicts/messages.ts';
+import { cannotMeasure, isAnswer, NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
+import { pathKey } from '../verdicts/observers.ts';
+import type { MonitorRow } from './report-format.ts';
 import { FLAGS, lacksIn, type ObservationRow, type Report } from './report-format.ts';
-
-export interface Knowledge {
-  readonly self: Observer;
-  readonly observers: Observers;
-  readonly caches: ObservedCaches;
-  readonly older: Pick<OlderMonitors, 'addVerdict'>;
-}
 
 /** What the members of one group say of a cache. */
 export interface GroupFinding {
@@ -34,114 +27,101 @@ function better(one: Observation, other = one): Observation {
   return (lead || one.atMs - other.atMs) > 0 ? one : other;
 }
 
-export interface MergedReport {
-  /** The monitors of the report. */
-  readonly monitors: readonly Observer[];
-  /** The caches that the sender's group polls. */
-  readonly polled: ReadonlyMap<CacheName, GroupFinding>;
-  /** The groups whose observations have changed. */
-  readonly changed: ReadonlySet<string>;
-}
+/** Reads one report. */
+export class ReceivedReport {
+  readonly news: readonly ObserverNews[];
+  readonly #known: Verdicts['known'];
+  readonly #report: Report;
+  readonly #writtenMs: number;
+  readonly #verdicts: readonly Verdict[];
 
-/**
- * Adds a report to what is known, and reviews its caches.
- *
- * @param writtenMs the earliest possible time of the report. Ages count from it, so that passing news on never makes it younger.
- */
-export function mergeReport(
-  { self, observers, caches, older }: Knowledge,
-  report: Report,
-  writtenMs: number,
-  nowMs: number,
-  nameHere: NameHere | null,
-): MergedReport {
-  const timeOf = (ageMs: number | null): number | null => (ageMs === null ? null : writtenMs - ageMs);
-  const monitors = report.monitors.map(
-    ([group, name, isOlder, isStarting, heard, responded, paths, takesOver, busy = null]) => {
-      const monitor = observers.get(groupName(group), name, isOlder);
-      const heardMs = writtenMs - heard;
-      if (monitor !== self && heardMs > monitor.heardMs) {
-        const respondedMs = Math.max(monitor.respondedMs, timeOf(responded) ?? NEVER);
-        Object.assign(monitor, { heardMs, respondedMs, isStarting, busyMs: timeOf(busy) ?? NEVER });
+  /** @param writtenMs the earliest possible time of the report. Ages count from it, so that passing news on never makes it younger. */
+  constructor(known: Verdicts['known'], report: Report, writtenMs: number) {
+    this.#known = known;
+    this.#report = report;
+    this.#writtenMs = writtenMs;
+    this.news = report.monitors.map((row) => this.#readMonitor(row));
+    this.#verdicts = report.verdicts.map(([isAvailable, ipv4Available, ipv6Available, text, findings]) => {
+      const cause = causeInReport(text, findings, report.timeMs);
+      return sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause });
+    });
+  }
+
+  /** Returns the rows and the summaries that are about caches of this monitor's snapshot. */
+  rows(nameHere: NameHere | null): Observed[] {
+    const { caches } = this.#known;
+    const { layout, summaries = [] } = this.#report;
+    const observed: Observed[] = [];
+    for (const [name, family, rows] of this.#report.caches) {
+      const ownName = nameHere === null ? cacheName(name) : nameHere(cacheName(name));
+      const cache = ownName === null ? undefined : caches.get(ownName);
+      if (cache !== undefined) for (const row of rows) observed.push(this.#observed([cache], family, row));
+    }
+    // A new snapshot may have arrived since the request.
+    for (const [family, row, runs] of layout === caches.layout.hash ? summaries : []) {
+      const some = caches.layout.cachesIn(runs).filter(({ name }) => nameHere?.(name) !== null);
+      observed.push(this.#observed(some, family, row));
+    }
+    return observed.filter(
+      ({ observation, isLastState }) => isLastState || observation.observer !== this.#known.self,
+    );
+  }
+
+  /** Returns the caches that the sender's group polls. Call it before the rows change the last states. */
+  polledIn(rows: readonly Observed[]): ReadonlyMap<CacheName, GroupFinding> {
+    const { observers, caches } = this.#known;
+    const polled = new Map<CacheName, GroupFinding>();
+    for (const { caches: some, family, observation: one, isLastState } of rows) {
+      if (isLastState || !one.isScheduled || one.observer.group !== this.news[0]?.monitor.group) continue;
+      for (const { name, cachegroup } of some) {
+        const isKnown = isAnswer(one)
+          ? one.lacks === undefined || !cannotMeasure(one, caches.find(name, family)?.last ?? null)
+          : one.isConfirmed && observers.normallyReaches(one.observer, pathKey(family, cachegroup));
+        const other = polled.get(name);
+        polled.set(name, { isKnown: isKnown || other?.isKnown === true, best: better(one, other?.best) });
       }
-      if (isStarting) observers.noteStarting(monitor.group, heardMs);
-      if (monitor !== self && (takesOver === true || heard === 0)) monitor.takesOver = takesOver === true;
-      for (const [key, answered, failing, probeMs] of paths)
-        observers.mergePath(monitor, key, {
-          answeredMs: timeOf(answered) ?? NEVER,
-          failingMs: timeOf(failing),
-          probeMs,
-        });
-      return monitor;
-    },
-  );
-  const verdicts = report.verdicts.map(([isAvailable, ipv4Available, ipv6Available, status, findings]) =>
-    sharedVerdict({
-      isAvailable,
-      ipv4Available,
-      ipv6Available,
-      cause: findings ? described(status, findings) : parseStatusText(status, report.timeMs),
-    }),
-  );
-  const observationOf = ([
-    monitor,
-    verdict,
-    flags,
-    age,
-    since,
-    lastPoll,
-    sequence,
-    errorsPerMille,
-  ]: ObservationRow): Observation => ({
-    observer: monitors[monitor] as Observer,
-    result: flags & FLAGS.FAILED ? 'failed' : flags & FLAGS.UNHEALTHY ? 'unhealthy' : 'healthy',
-    verdict: verdicts[verdict] as Verdict,
-    isScheduled: !(flags & FLAGS.CHECK) || lacksIn(flags) !== undefined,
-    lacks: lacksIn(flags),
-    pollsBoth: (flags & FLAGS.POLLS_BOTH) !== 0,
-    isConfirmed: (flags & FLAGS.CONFIRMED) !== 0,
-    atMs: writtenMs - age,
-    sinceMs: timeOf(since),
-    lastPollMs: lastPoll === null ? null : report.timeMs + lastPoll,
-    errorShare: errorsPerMille === undefined ? undefined : Math.min(1, errorsPerMille / 1000),
-    sequence: report.timeMs + sequence,
-    changedMs: NEVER,
-  });
+    }
+    return polled;
+  }
 
-  const polled = new Map<CacheName, GroupFinding>();
-  const changed = new Set<string>();
-  const merged = new Set<ObservedCache>();
-  const merge = (cache: ObservedCache, family: Family, one: Observation, isLastState: boolean): void => {
-    const address = caches.addressOf(cache, family, nowMs);
-    const { observations, last } = address;
-    const { observer, isScheduled, result } = one;
-    if (result === 'unhealthy') caches.adoptHoldOf(cache, one);
-    if (isLastState) address.offerLastState(one);
-    else if (observer === self) return;
-    else if (isOlderVerdict(one) ? older.addVerdict(cache, one) : address.add(one, self.group, nowMs))
-      changed.add(observer.group);
-    if (isOlderVerdict(one) || address.observations !== observations || address.last !== last)
-      merged.add(cache);
-    if (isLastState || !isScheduled || observer.group !== monitors[0]?.group) return;
-    const isKnown =
-      result === 'failed'
-        ? one.isConfirmed && observers.isWitness(observer, address.path)
-        : !cannotMeasure(one, address.last);
-    const known = polled.get(cache.name);
-    polled.set(cache.name, { isKnown: isKnown || known?.isKnown === true, best: better(one, known?.best) });
-  };
-  for (const [name, family, rows] of report.caches) {
-    const ownName = nameHere === null ? cacheName(name) : nameHere(cacheName(name));
-    const cache = ownName === null ? undefined : caches.get(ownName);
-    if (cache === undefined) continue;
-    for (const row of rows) merge(cache, family, observationOf(row), (row[2] & FLAGS.LAST_STATE) !== 0);
+  #readMonitor(row: MonitorRow): ObserverNews {
+    const [group, name, lacksPaths, isStarting, heard, responded, paths, takesOver, busy = null] = row;
+    return {
+      monitor: this.#known.observers.register(groupName(group), name, !lacksPaths),
+      heardMs: this.#writtenMs - heard,
+      respondedMs: this.#timeOf(responded) ?? NEVER,
+      isStarting,
+      busyMs: this.#timeOf(busy) ?? NEVER,
+      takesOver: takesOver === true || heard === 0 ? takesOver === true : null,
+      paths: paths.map(([key, answered, failing, probeMs]) => [
+        key,
+        { answeredMs: this.#timeOf(answered) ?? NEVER, failingMs: this.#timeOf(failing), probeMs },
+      ]),
+    };
   }
-  // A new snapshot may have arrived since the request.
-  for (const [family, row, runs] of report.layout === caches.layout.hash ? (report.summaries ?? []) : []) {
-    const one = observationOf(row);
-    for (const cache of caches.layout.cachesIn(runs))
-      if (nameHere?.(cache.name) !== null) merge(cache, family, one, false);
+
+  #observed(caches: readonly ObservedCache[], family: Family, row: ObservationRow): Observed {
+    const [monitor, verdict, flags, age, since, lastPoll, sequence, errorsPerMille] = row;
+    const { timeMs } = this.#report;
+    const observation: Observation = {
+      observer: this.news[monitor]?.monitor as Observer,
+      result: flags & FLAGS.FAILED ? 'failed' : flags & FLAGS.UNHEALTHY ? 'unhealthy' : 'healthy',
+      verdict: this.#verdicts[verdict] as Verdict,
+      isScheduled: !(flags & FLAGS.CHECK) || lacksIn(flags) !== undefined,
+      lacks: lacksIn(flags),
+      pollsBoth: (flags & FLAGS.POLLS_BOTH) !== 0,
+      isConfirmed: (flags & FLAGS.CONFIRMED) !== 0,
+      atMs: this.#writtenMs - age,
+      sinceMs: this.#timeOf(since),
+      lastPollMs: lastPoll === null ? null : timeMs + lastPoll,
+      errorShare: errorsPerMille === undefined ? undefined : Math.min(1, errorsPerMille / 1000),
+      sequence: timeMs + sequence,
+      changedMs: NEVER,
+    };
+    return { caches, family, observation, isLastState: (flags & FLAGS.LAST_STATE) !== 0 };
   }
-  caches.review(merged, nowMs);
-  return { monitors, polled, changed };
+
+  #timeOf(ageMs: number | null): number | null {
+    return ageMs === null ? null : this.#writtenMs - ageMs;
+  }
 }

@@ -7,12 +7,13 @@ import { HEALTHY } from '../../health/cause.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
 import type { Verdict } from '../../health/verdict.ts';
-import { forBothFamilies, isOlderVerdict } from '../compat/older-monitors.ts';
-import { hasAnswerSince } from '../verdicts/deputies.ts';
+import { forReport, wantsEverything } from '../compat/older-verdicts.ts';
+import type { Address, ObservedCache } from '../verdicts/address.ts';
+import type { Knowledge } from '../verdicts/knowledge.ts';
 import { toRuns } from '../verdicts/layout.ts';
-import { NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
-import { type Address, isRoutine, type ObservedCache } from '../verdicts/observed-cache.ts';
-import { FORGET_MS } from '../verdicts/observers.ts';
+import { isAnswer, isRoutine, NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
+import { hasAnswerSince } from '../verdicts/observers.ts';
+import { FORGET_MS, roundMs } from '../verdicts/timing.ts';
 import {
   type CacheRow,
   FLAGS,
@@ -25,15 +26,6 @@ import {
   type SummaryRow,
   type VerdictRow,
 } from './report-format.ts';
-import type { Knowledge } from './report-reader.ts';
-
-export interface ReportTimes {
-  /** The monotonic clock and the wall clock. */
-  readonly nowMs: number;
-  readonly wallMs: number;
-  /** The interval of health polls. */
-  readonly intervalMs: number;
-}
 
 /** Routine polls that differ only in their times. */
 interface Summary {
@@ -45,9 +37,8 @@ interface Summary {
 
 /** Collects the rows that one monitor asks for. */
 export class ReportWriter {
-  readonly #knowledge: Knowledge;
+  readonly #known: Knowledge;
   readonly #request: ReportRequest;
-  readonly #times: ReportTimes;
   /** The groups that the reader wants to hear of. */
   readonly #groups: ReadonlySet<string>;
   readonly #wanted: ReadonlySet<Observer>;
@@ -64,16 +55,14 @@ export class ReportWriter {
   /** The paths on which a new answer shows that only single caches fail. */
   readonly #awaitedPaths = new Set<string>();
 
-  constructor(knowledge: Knowledge, request: ReportRequest, times: ReportTimes) {
-    const { self, observers, caches } = knowledge;
-    this.#knowledge = knowledge;
+  constructor(known: Knowledge, request: ReportRequest) {
+    const { self, observers, caches } = known;
+    this.#known = known;
     this.#request = request;
-    this.#times = times;
     this.#groups = new Set([self.group, ...request.relay]);
-    // Version 0.2.0 sends no layout, and expects the changes of every group.
     const isSent = (one: Observer): boolean =>
-      request.layout === undefined || this.#groups.has(one.group) || this.#isAsking(one);
-    const others = observers.heardSince(times.nowMs - FORGET_MS).filter((one) => one !== self && isSent(one));
+      wantsEverything(request) || this.#groups.has(one.group) || this.#isAsking(one);
+    const others = observers.heardSince(known.nowMs - FORGET_MS).filter((one) => one !== self && isSent(one));
     this.#wanted = new Set([self, ...others]);
     this.#monitors = new Map([self, ...others].map((monitor, index) => [monitor, index]));
     this.#asked = new Set(request.checks.map(([cache]) => caches.get(cacheName(cache))));
@@ -81,7 +70,7 @@ export class ReportWriter {
   }
 
   write(): Pick<Report, 'timeMs' | 'cursor' | 'monitors' | 'verdicts' | 'caches' | 'layout' | 'summaries'> {
-    const { self, caches } = this.#knowledge;
+    const { self, caches } = this.#known;
     const { isWhole, layout } = this.#request;
     const isRelaying = [...this.#wanted].some((one) => one.group !== self.group && !this.#isAsking(one));
     for (const cache of isWhole && isRelaying ? caches.all : caches.notable)
@@ -94,8 +83,8 @@ export class ReportWriter {
       ],
     );
     return {
-      timeMs: this.#times.wallMs,
-      cursor: Math.floor(this.#times.nowMs),
+      timeMs: this.#known.wallMs,
+      cursor: Math.floor(this.#known.nowMs),
       monitors: this.#monitorRows(),
       verdicts: [...this.#verdicts.values()].map(({ row }) => row),
       caches: this.#rows,
@@ -114,8 +103,8 @@ export class ReportWriter {
       this.#asked.has(cache) ||
       (address.changedMs >= cursor &&
         observations.some((one) => one.changedMs >= cursor && this.#wanted.has(one.observer)));
-    if (isChanged || (isWhole && address.needsChecks)) this.#paths.add(address.path);
-    else if (this.#times.nowMs < address.deadlineMs) this.#awaitedPaths.add(address.path);
+    if (isChanged || (isWhole && address.needsDeputies)) this.#paths.add(address.path);
+    else if (this.#known.nowMs < address.deadlineMs) this.#awaitedPaths.add(address.path);
     if (!isChanged && !isWhole) return;
     const isEvent = isChanged && (address.eventMs >= cursor || this.#asked.has(cache));
     const isQuiet =
@@ -124,19 +113,10 @@ export class ReportWriter {
     const isThinned =
       !isChanged && site !== undefined && !this.#hasSummaries && observations.every(isRoutine);
     for (const one of isThinned ? latestOfEachGroup(observations) : observations) {
-      if (!this.#wanted.has(one.observer) || isRepeatedFamily(one, address)) continue;
-      // A failure must not travel without the answers of the other monitors that poll the cache.
-      const isNews =
-        isChanged &&
-        (one.result !== 'failed' || one.changedMs >= cursor || (one.isScheduled && this.#asked.has(cache)));
-      if (this.#isAsking(one.observer)) {
-        // It may have restarted, and forgotten what it had found.
-        if (outlastsPoller(one)) sent.push(this.#rowOf(one, FLAGS.LAST_STATE));
-      } else if (isNews || (isWhole && this.#groups.has(one.observer.group))) {
-        const isForeign = !one.observer.isOlder && one.observer.group !== this.#request.group;
-        if (isQuiet && isRoutine(one) && isForeign && this.#hasSummaries) this.#summarize(address, one);
-        else sent.push(this.#rowOf(one, 0));
-      }
+      const form = this.#formOf(one, cache, isChanged, isQuiet);
+      const shown = form === null ? null : forReport(one, address);
+      if (form === 'summary') this.#summarize(address, one);
+      else if (shown !== null) sent.push(this.#rowOf(shown, form === 'last-state' ? FLAGS.LAST_STATE : 0));
     }
     const { row, by } = decision;
     if (isWhole && by !== null && (row === 'unknown' || (outlastsPoller(by) && !observations.includes(by))))
@@ -144,10 +124,30 @@ export class ReportWriter {
     if (sent.length > 0) this.#rows.push([cache.name, address.family, sent]);
   }
 
+  /** Returns how an observation goes into the report, or null if it stays out. */
+  #formOf(
+    one: Observation,
+    cache: ObservedCache,
+    isChanged: boolean,
+    isQuiet: boolean,
+  ): 'row' | 'summary' | 'last-state' | null {
+    const { isWhole, cursor, group } = this.#request;
+    const { observer } = one;
+    if (!this.#wanted.has(observer)) return null;
+    // It may have restarted, and forgotten what it had found.
+    if (this.#isAsking(observer)) return outlastsPoller(one) ? 'last-state' : null;
+    // A failure must not travel without the answers of the other monitors that poll the cache.
+    const isNews =
+      isChanged && (isAnswer(one) || one.changedMs >= cursor || (one.isScheduled && this.#asked.has(cache)));
+    if (!isNews && !(isWhole && this.#groups.has(observer.group))) return null;
+    const fitsSummary = isQuiet && isRoutine(one) && !one.isVerdict && observer.group !== group;
+    return fitsSummary && this.#hasSummaries ? 'summary' : 'row';
+  }
+
   #summarize({ cache, family }: Address, one: Observation): void {
-    const roundMs = cache.addresses.length * this.#times.intervalMs + cache.timeoutMs / 4;
+    const lateMs = roundMs(this.#known.config, cache.addresses.length) + cache.timeoutMs / 4;
     // A late poll gets a summary of its own, so that it cannot make all others look old.
-    const round = Math.max(0, Math.floor((one.observer.heardMs - one.atMs) / roundMs));
+    const round = Math.max(0, Math.floor((one.observer.heardMs - one.atMs) / lateMs));
     const key = `${this.#indexOf(one.observer)} ${this.#verdictIndexOf(one)} ${family} ${one.pollsBoth} ${perMille(one)} ${round}`;
     const create = (): Summary => ({ family, oldest: one, sequence: one.sequence, indexes: [] });
     const summary = getOrCreate(this.#summaries, key, create);
@@ -157,11 +157,11 @@ export class ReportWriter {
   }
 
   #rowOf(one: Observation, extraFlags: number): ObservationRow {
-    const { wallMs } = this.#times;
+    const { wallMs } = this.#known;
     const row = [
       this.#indexOf(one.observer),
       this.#verdictIndexOf(one),
-      flagsOf(isOlderVerdict(one) && extraFlags === 0 ? forBothFamilies(one) : one) | extraFlags,
+      flagsOf(one) | extraFlags,
       this.#ageOf(one.atMs),
       this.#ageOrNull(one.sinceMs),
       one.lastPollMs === null ? null : Math.round(one.lastPollMs - wallMs),
@@ -181,19 +181,19 @@ export class ReportWriter {
 
   /** A last state may be from a monitor that the reader has not asked about. */
   #indexOf(monitor: Observer): number {
-    if (monitor.heardMs < this.#times.nowMs - FORGET_MS) return 0;
+    if (monitor.heardMs < this.#known.nowMs - FORGET_MS) return 0;
     return getOrCreate(this.#monitors, monitor, () => this.#monitors.size);
   }
 
   #monitorRows(): MonitorRow[] {
-    const { isWhole, cursor, layout, wantsAnswers, wantsPaths = layout === undefined } = this.#request;
-    const { self, observers } = this.#knowledge;
+    const { isWhole, cursor, wantsAnswers, wantsPaths = wantsEverything(this.#request) } = this.#request;
+    const { self, observers } = this.#known;
     for (const path of [...observers.changedPaths(cursor), ...(isWhole ? observers.failingPaths() : [])])
       this.#paths.add(path);
     for (const path of wantsAnswers ? self.paths.keys() : this.#awaitedPaths)
       if (hasAnswerSince(self, path, cursor)) this.#paths.add(path);
     return [...this.#monitors.keys()].map((monitor) => {
-      const { group, name, isOlder, isStarting, heardMs, respondedMs, takesOver, busyMs } = monitor;
+      const { group, name, sharesPaths, isStarting, heardMs, respondedMs, takesOver, busyMs } = monitor;
       const isAsking = this.#isAsking(monitor);
       // A restarted monitor learns from the others which cachegroups it used to reach.
       const hasAll = isWhole && wantsPaths && (this.#groups.has(group) || isAsking);
@@ -201,7 +201,17 @@ export class ReportWriter {
         this.#pathRow(monitor, key),
       );
       const [heard, responded] = [this.#ageOf(heardMs), this.#ageOrNull(respondedMs)];
-      return [group, name, isOlder, isStarting, heard, responded, paths, takesOver, this.#ageOrNull(busyMs)];
+      return [
+        group,
+        name,
+        !sharesPaths,
+        isStarting,
+        heard,
+        responded,
+        paths,
+        takesOver,
+        this.#ageOrNull(busyMs),
+      ];
     });
   }
 
@@ -214,7 +224,7 @@ export class ReportWriter {
   }
 
   #ageOf(ms: number): number {
-    return Math.max(0, Math.round(this.#times.nowMs - ms));
+    return Math.max(0, Math.round(this.#known.nowMs - ms));
   }
 
   #ageOrNull(ms: number | null): number | null {
@@ -224,14 +234,6 @@ export class ReportWriter {
 
 const perMille = ({ errorShare }: Observation): number | undefined =>
   errorShare === undefined ? undefined : Math.round(1000 * errorShare);
-
-/** An older monitor's verdict covers both IP families, and travels only with the first. */
-const isRepeatedFamily = (one: Observation, address: Address): boolean =>
-  isOlderVerdict(one) &&
-  address !==
-    address.cache.addresses.find((first) =>
-      first.observations.some(({ observer }) => observer === one.observer),
-    );
 
 const latestOfEachGroup = (all: readonly Observation[]): readonly Observation[] =>
   all.filter(

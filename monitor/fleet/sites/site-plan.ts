@@ -3,7 +3,8 @@ import { type GroupName, monitorName } from '../../../common/ids.ts';
 import { type Split, shareOf } from '../../../common/sites/split.ts';
 import { groupOfSite } from '../links/site-names.ts';
 import type { SitePlacements } from '../ownership/takeovers.ts';
-import { OWN_SITE, type SitesConfig } from '../reports/other-sites.ts';
+import { OWN_SITE } from '../reports/other-sites.ts';
+import type { SitesConfig } from '../verdicts/places.ts';
 
 /** The part of a plan that sites add. */
 export interface SitePlan {

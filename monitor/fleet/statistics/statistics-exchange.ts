@@ -1,12 +1,6 @@
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import { requestProblem } from '../../../common/http/connections.ts';
-import {
-  type CachegroupName,
-  type CacheName,
-  type GroupName,
-  type MonitorName,
-  monitorName,
-} from '../../../common/ids.ts';
+import { type CachegroupName, type CacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { monotonicNow } from '../../../common/time.ts';
@@ -19,23 +13,20 @@ import type { Statistics } from '../../stats/statistics.ts';
 import type { Link, Links, Member } from '../links/links.ts';
 import { isSiteUrl } from '../links/site-names.ts';
 import type { PeerPollOptions } from '../peering/peer-poller.ts';
+import type { ObservedCaches } from '../verdicts/observed-caches.ts';
 import { GROUP_STATISTICS, type OtherMonitors, ReportReader } from './statistics-format.ts';
 
 /** What the polls of all monitors show. */
-export interface Observed {
+export interface CacheNews
+  extends Pick<ObservedCaches, 'polledBy' | 'restsOnAnswer' | 'hasDiedUnpolled' | 'reliesOnOthers'> {
   get(cache: CacheName): { readonly cachegroup: CachegroupName } | undefined;
-  /** Returns the cachegroups that answer the scheduled polls of these groups. */
-  polledBy(groups: readonly GroupName[]): readonly CachegroupName[];
-  restsOnAnswer(cache: CacheName): boolean;
-  hasDiedUnpolled(cache: CacheName): boolean;
-  reliesOnOthers(): boolean;
 }
 
 export interface StatisticsExchangeOptions {
   readonly self: MonitorName;
   readonly links: Links;
   readonly statistics: Statistics;
-  readonly observed: Observed;
+  readonly observed: CacheNews;
   /** Returns the time after which another group takes over from a silent one. */
   readonly failoverMs: () => number;
   readonly log: Log;
@@ -167,7 +158,7 @@ export class StatisticsExchange implements OtherMonitors {
     const { target, options, transfers } = source;
     const nowMs = monotonicNow();
     this.#expire(nowMs - 2 * this.#renewalMs(options) - options.timeoutMs, nowMs);
-    if (this.#isStandby(target) && !this.#options.observed.reliesOnOthers()) return;
+    if (this.#isStandby(target) && !this.#options.observed.reliesOnOthers(target.group)) return;
     if (!this.#awaitedMs.has(target.name)) this.#awaitedMs.set(target.name, nowMs + MAX_WAIT_MS);
     // A second transfer would slow down the first. One that has stalled goes on beside it.
     const isBusy = [...transfers].some(({ dataMs }) => nowMs - dataMs < options.timeoutMs);

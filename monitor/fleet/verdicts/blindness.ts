@@ -1,19 +1,18 @@
 /** Finds out when a monitor knows too little of the CDN to answer routers. See "Cut off from the caches" in docs/distributed.md. */
 
-import type { Knowledge } from '../reports/report-reader.ts';
+import type { Address, ObservedCache } from './address.ts';
 import { CatchUp } from './catch-up.ts';
-import { isFailingOn } from './deputies.ts';
 import { isAnswer, NEVER, type Observer } from './observation.ts';
-import type { Address, ObservedCache } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
+import { isFailingOn } from './observers.ts';
 import type { OwnNetwork } from './own-network.ts';
-import type { VerdictRules } from './timing.ts';
+import type { Records } from './records.ts';
+import { REQUEST_MS } from './timing.ts';
 
 /** The uplink works if one in this many cachegroups answers. With no more than these, any answer shows that. */
 const ONE_IN = 3;
 
-/** A monitor that has just lost all others gets this long to measure their caches itself. */
-const FIRST_CHECKS_MS = 2000;
+type Known = Records & { readonly network: OwnNetwork };
 
 /** A cachegroup that is not down, and that some running monitor normally reaches. */
 interface LiveCachegroup {
@@ -27,18 +26,16 @@ interface LiveCachegroup {
 export class Blindness {
   /** Why routers get 503, or null if they get verdicts. */
   reason: string | null = null;
-  readonly #network: OwnNetwork;
-  readonly #knowledge: () => Knowledge;
-  readonly #catchUp = new CatchUp((beganByMs) => this.#knowledge().caches.awaitsChecks(beganByMs));
+  readonly #known: Known;
+  readonly #catchUp = new CatchUp();
   /** It visits every cache, so it is computed only on demand, and at most once per tick. */
   #live: readonly LiveCachegroup[] | null = null;
   /** The last times at which the uplink seemed lost, and at which another group or site was heard. */
   #uplinkLostMs = NEVER;
   #heardMs = NEVER;
 
-  constructor(network: OwnNetwork, knowledge: () => Knowledge) {
-    this.#network = network;
-    this.#knowledge = knowledge;
+  constructor(known: Known) {
+    this.#known = known;
   }
 
   /** Returns true if the silence of a cachegroup, from `fromMs` to a request at `attemptMs`, is not that of the uplink. */
@@ -51,18 +48,19 @@ export class Blindness {
     this.#live = null;
   }
 
-  /** Updates `reason`. It stays until the last states have been checked. */
-  review(rules: VerdictRules, nowMs: number): void {
+  /** Updates `reason`. It stays until the last states have had their second opinions. */
+  review(): void {
+    const { caches, nowMs } = this.#known;
     const uplink = this.#reviewUplink(nowMs);
     const reason = this.#reviewIsolation(nowMs) ?? uplink;
     if (reason !== null) {
       this.reason = reason;
-      this.#catchUp.restart(rules, nowMs);
-    } else if (!this.#catchUp.isRunning(nowMs)) this.reason = null;
+      this.#catchUp.restart(this.#known);
+    } else if (!this.#catchUp.isRunning(caches, nowMs)) this.reason = null;
   }
 
   #hasUplinkSince(fromMs: number): boolean {
-    if (this.#network.trustsUplink(fromMs)) return true;
+    if (this.#known.network.trustsUplink(fromMs)) return true;
     const live = this.#liveCachegroups();
     return (
       live.length <= ONE_IN || (live[Math.ceil(live.length / ONE_IN) - 1]?.answeredMs ?? NEVER) >= fromMs
@@ -72,8 +70,8 @@ export class Blindness {
   /** The one with the latest answer comes first. */
   #liveCachegroups(): readonly LiveCachegroup[] {
     if (this.#live !== null) return this.#live;
-    const { observers, caches } = this.#knowledge();
-    const heard = caches.silence.heard();
+    const { observers, caches, silence } = this.#known;
+    const heard = silence.heard();
     this.#live = [...caches.byCachegroup.values()]
       .flatMap((one) => liveCachegroup(one, observers, heard) ?? [])
       .sort((a, b) => b.answeredMs - a.answeredMs);
@@ -81,11 +79,11 @@ export class Blindness {
   }
 
   #reviewIsolation(nowMs: number): string | null {
-    const { self, caches } = this.#knowledge();
-    const network = this.#network;
+    const { self, caches, network, silence } = this.#known;
     const isOutside = ({ group }: Observer): boolean => group !== self.group && network.isOutside(group);
-    if (network.others < 2 || caches.silence.heard().some(isOutside)) this.#heardMs = nowMs;
-    if (nowMs - this.#heardMs < FIRST_CHECKS_MS) return null;
+    if (network.others < 2 || silence.heard().some(isOutside)) this.#heardMs = nowMs;
+    // A monitor that has just lost all others gets the time to poll their caches itself.
+    if (nowMs - this.#heardMs < REQUEST_MS) return null;
     const inService = [...caches.all].filter(isInService);
     const unknown = inService.filter(hasOnlyLastState).length;
     if (unknown === 0 || (2 * unknown < inService.length && !this.#hasLostOutside(inService))) return null;
@@ -94,17 +92,17 @@ export class Blindness {
 
   /** Returns true if all cachegroups of others that this monitor used to reach fail it. Its own prove nothing. */
   #hasLostOutside(caches: readonly ObservedCache[]): boolean {
-    const { self, observers } = this.#knowledge();
+    const { self, observers, config } = this.#known;
     const usual = caches
-      .flatMap(({ cachegroup, addresses }) => (this.#network.cachegroups.get(cachegroup) ? addresses : []))
+      .flatMap(({ cachegroup, addresses }) => (config.cachegroups.get(cachegroup) ? addresses : []))
       .filter(({ path }) => observers.hasReached(self, path));
     return usual.length > 0 && usual.every(({ path }) => isFailingOn(self, path));
   }
 
   #reviewUplink(nowMs: number): string | null {
     const isUnexplained = ({ decision, doubtMs }: Address): boolean =>
-      decision.row === 'unknown' && doubtMs !== null && !this.#network.trustsUplink(doubtMs);
-    if (![...this.#knowledge().caches.doubts].some(isUnexplained)) return null;
+      decision.row === 'unknown' && doubtMs !== null && !this.#known.network.trustsUplink(doubtMs);
+    if (![...this.#known.caches.doubts].some(isUnexplained)) return null;
     const live = this.#liveCachegroups();
     const silent = live.filter(({ silentMs }) => silentMs !== null && !this.#hasUplinkSince(silentMs)).length;
     if (ONE_IN * (live.length - silent) >= live.length) return null;
@@ -127,7 +125,7 @@ function liveCachegroup(
   const isLive = ({ decision: { by } }: Address): boolean => by !== null && isAnswer(by);
   const addresses = caches.filter(isInService).flatMap((cache) => cache.addresses.filter(isLive));
   const paths = [...new Set(addresses.map(({ path }) => path))];
-  if (!paths.some((path) => heard.some((monitor) => observers.isWitness(monitor, path)))) return null;
+  if (!paths.some((path) => heard.some((monitor) => observers.normallyReaches(monitor, path)))) return null;
   let answeredMs = Math.max(...paths.map((path) => observers.lastAnswerMs(path)));
   let silentMs = NEVER;
   for (const { observations, decision } of addresses) {

@@ -7,8 +7,9 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { statusText } from '../../health/status-text.ts';
 import { violation } from '../../health/thresholds.ts';
+import type { Address } from './address.ts';
+import type { Knowledge } from './knowledge.ts';
 import { isAnswer, type Observer } from './observation.ts';
-import type { Address, ObservedCache } from './observed-cache.ts';
 
 /** Keeps the Lease small. */
 const MAX_LISTED = 100;
@@ -21,23 +22,23 @@ export const showsReach = (
   outcome.kind === 'sample' &&
   computedThresholds.every((one) => one.stat !== 'queryTime' || violation(one, durationMs - pathMs) === null);
 
-/** One answer is enough for a cache, so that flapping caches do not hold up a rollout. */
-export function cacheReach(caches: Iterable<ObservedCache>, self: Observer): CacheReach {
+/** One answer is enough for a cache, so that flapping caches do not delay a rollout. It visits every cache. */
+export function cacheReach({ caches, self }: Pick<Knowledge, 'caches' | 'self'>): CacheReach {
   const counts = { answering: 0, unanswered: 0, missed: 0 };
   const missedBy = new Set<Observer>();
   const [reached, missed] = [new Set<CachegroupName>(), new Set<CachegroupName>()];
   let [firstUnanswered, firstMissed]: (Address | undefined)[] = [];
   let isBlind = true;
-  for (const { state, addresses, families, cachegroup } of caches) {
+  for (const { state, addresses, families, cachegroup } of caches.all) {
     isBlind &&= !addresses.some(({ observations }) => observations.some(isAnswer));
     if (!isPolledLocally(state) || state.phase === 'unpollable' || state.monitored.status !== 'REPORTED')
       continue;
     if (state.polls.health.isAnswering) counts.answering++;
-    const hasAnswered = addresses.some(({ isReached }) => isReached);
+    const hasAnswered = addresses.some((one) => caches.reached.has(one));
     if (hasAnswered) reached.add(cachegroup);
     // A cache that has not answered at all is missed even if others reach it over a family that is not polled here.
     const lacking = addresses.filter(
-      ({ isReached, family }) => !isReached && (!hasAnswered || families.includes(family)),
+      (one) => !caches.reached.has(one) && (!hasAnswered || families.includes(one.family)),
     );
     if (lacking.length === 0) continue;
     counts.unanswered++;

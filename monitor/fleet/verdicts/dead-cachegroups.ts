@@ -1,9 +1,9 @@
 import { described } from '../../health/findings.ts';
 import { DOWN } from '../../health/verdict.ts';
-import { isFailingOn } from './deputies.ts';
+import type { Address } from './address.ts';
 import { isAnswer, isServing, NEVER, type Observation } from './observation.ts';
-import type { Address } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
+import { isFailingOn } from './observers.ts';
 
 /** This many caches stand for their cachegroup. */
 const SAMPLE_CACHES = 3;
@@ -58,8 +58,8 @@ export class DeadCachegroups {
     return changes;
   }
 
-  #sampleFor({ needsChecks, path }: Address): Observation | null {
-    const deaths = needsChecks ? this.#deaths.get(path) : undefined;
+  #sampleFor({ needsDeputies, path }: Address): Observation | null {
+    const deaths = needsDeputies ? this.#deaths.get(path) : undefined;
     return deaths?.size === SAMPLE_CACHES ? (deaths.values().next().value ?? null) : null;
   }
 

@@ -1,46 +1,27 @@
 /** Chooses the few monitors that check a cache when its pollers fail. See "A second opinion" in docs/distributed.md. */
 
-import type { CachegroupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import { stableHash } from '../../../common/strings.ts';
+import type { Address } from './address.ts';
 import { hasPoller } from './families.ts';
 import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
-import type { Address, ObservedCache } from './observed-cache.ts';
-import type { Observers } from './observers.ts';
-import { networkToleranceMs } from './timing.ts';
+import { hasAnswerSince, isFailingOn } from './observers.ts';
+import { placeOf } from './places.ts';
+import type { Records } from './records.ts';
+import { JITTER_MS, networkToleranceMs } from './timing.ts';
 
 /** The number of monitors that check one cache, whatever the size of the fleet. */
 export const DEPUTIES = 3;
 
-/** Monitors whose probes differ by less are equally near. */
-export const NEAR_MS = 100;
-
-/** A monitor's name and place, the same at every site. */
-export interface Place {
-  /** Its site, or its group if there are no sites. */
-  readonly area: string;
-  readonly group: string;
-  readonly name: string;
-}
-
-export interface DeputiesOptions {
-  readonly observers: Observers;
-  readonly cachesOf: (cachegroup: CachegroupName) => readonly ObservedCache[];
-  /** Returns the monitors that this one hears, including itself. */
-  readonly heard: () => readonly Observer[];
-  readonly isOwner: (monitor: Observer, cache: ObservedCache) => boolean;
-  readonly placeOf: (monitor: Observer) => Place;
-}
-
 /** Monitors that know the same choose the same deputies. Where they do not, a cache gets a few more checks. */
 export class Deputies {
-  readonly #options: DeputiesOptions;
+  readonly #known: Records;
   /** The monitors in the order in which they become deputies, per path. */
   readonly #ranked = new Map<string, readonly Observer[]>();
   readonly #silences = new Map<string, { readonly sinceMs: number | null }>();
 
-  constructor(options: DeputiesOptions) {
-    this.#options = options;
+  constructor(known: Records) {
+    this.#known = known;
   }
 
   /** Makes the next choice use the latest news. */
@@ -69,9 +50,9 @@ export class Deputies {
   /** Returns the earliest `silentSinceMs` in the cachegroup of an address, over the same IP family. */
   firstSilenceMs({ cache, path }: Address): number | null {
     return getOrCreate(this.#silences, path, () => {
-      const addresses = this.#options.cachesOf(cache.cachegroup).flatMap((one) => one.addresses);
+      const addresses = this.#known.caches.inCachegroup(cache.cachegroup).flatMap((one) => one.addresses);
       const times = addresses.flatMap((one) =>
-        one.path === path && one.needsChecks ? (silentSinceMs(one) ?? []) : [],
+        one.path === path && one.needsDeputies ? (silentSinceMs(one) ?? []) : [],
       );
       return { sinceMs: times.length === 0 ? null : times.reduce((a, b) => Math.min(a, b)) };
     }).sinceMs;
@@ -84,24 +65,26 @@ export class Deputies {
   /** Those that reach the cachegroup come first, from as many sites and groups as possible, and the nearest of them. */
   #rank(address: Address): readonly Observer[] {
     const { cache, path } = address;
-    const { observers, heard, isOwner, placeOf } = this.#options;
+    const known = this.#known;
+    const { observers, silence, config } = known;
     const silentMs = this.firstSilenceMs(address) ?? Number.POSITIVE_INFINITY;
-    const monitors = heard().filter(({ isOlder }) => !isOlder);
+    const monitors = silence.heard().filter(({ sharesPaths }) => sharesPaths);
     const ranked = monitors.map((monitor) => {
-      const place = placeOf(monitor);
+      const place = placeOf(monitor, config.sites);
       const { probeMs = 0 } = monitor.paths.get(path) ?? {};
       return {
         monitor,
         place,
-        reach: hasAnswerSince(monitor, path, silentMs) ? 0 : observers.isWitness(monitor, path) ? 1 : 2,
-        distance: Math.floor(probeMs / NEAR_MS),
+        reach: hasAnswerSince(monitor, path, silentMs) ? 0 : observers.normallyReaches(monitor, path) ? 1 : 2,
+        distance: Math.floor(probeMs / JITTER_MS),
         hash: stableHash(`${cache.cachegroup} ${place.area} ${place.name}`),
         turn: 0,
       };
     });
+    const owners = ranked.filter(({ monitor }) => known.isOwner(monitor, cache));
     for (const key of ['group', 'area'] as const) {
       // The owner's neighbours share its path, so they wait one turn.
-      const turns = new Map(monitors.flatMap((one) => (isOwner(one, cache) ? [[placeOf(one)[key], 1]] : [])));
+      const turns = new Map(owners.map(({ place }) => [place[key], 1]));
       for (const one of ranked.sort(byRank)) {
         one.turn = turns.get(one.place[key]) ?? 0;
         turns.set(one.place[key], one.turn + 1);
@@ -116,31 +99,21 @@ type Rank = Readonly<Record<'reach' | 'turn' | 'distance' | 'hash', number>>;
 const byRank = (a: Rank, b: Rank): number =>
   a.reach - b.reach || a.turn - b.turn || a.distance - b.distance || a.hash - b.hash;
 
-/** Returns true if a monitor's latest polls of a cachegroup have all failed. */
-export const isFailingOn = ({ paths }: Observer, path: string): boolean => paths.get(path)?.failingMs != null;
-
-/** Returns true if a poller has taken a cache down, and a monitor's check could add nothing to its failing probes. */
-export const isSettledFor = (monitor: Observer, { decision, path }: Address): boolean =>
-  decision.row === 'down' && decision.by?.isScheduled === true && isFailingOn(monitor, path);
-
 /**
  * Returns true if all checks but one have failed, from monitors that reach the rest of the cachegroup. During a
  * handover, two groups poll. Their polls count as checks, except those of the group with more failures.
  */
-export function haveMostChecksFailed({
+export function haveMostDeputiesFailed({
   observations,
   path,
   answeredMs,
 }: Pick<Address, 'observations' | 'path' | 'answeredMs'>): boolean {
   const failed = observations.filter((one) => !isAnswer(one) && one.atMs > answeredMs);
-  const witnessed = failed.filter(({ observer }) => !observer.isOlder && !isFailingOn(observer, path));
-  const groups = witnessed.flatMap(({ isScheduled, observer }) => (isScheduled ? observer.group : []));
+  const counted = failed.filter(({ observer }) => observer.sharesPaths && !isFailingOn(observer, path));
+  const groups = counted.flatMap(({ isScheduled, observer }) => (isScheduled ? observer.group : []));
   const polls = Math.max(0, ...groups.map((group) => groups.filter((one) => one === group).length));
-  return witnessed.length - polls >= DEPUTIES - 1;
+  return counted.length - polls >= DEPUTIES - 1;
 }
-
-export const hasAnswerSince = (monitor: Observer, path: string, sinceMs: number): boolean =>
-  !isFailingOn(monitor, path) && (monitor.paths.get(path)?.answeredMs ?? NEVER) > sinceMs;
 
 /**
  * Returns the time since which the pollers of a failing cache have had no answer from its whole cachegroup, or

@@ -1,8 +1,10 @@
 /** A poll is evidence only for its own IP family. A family that no monitor measures follows the other one. */
 
+import type { Address } from './address.ts';
 import { isAnswer, NEVER, type Observation } from './observation.ts';
-import type { Address } from './observed-cache.ts';
 import type { AddressVerdict } from './published-verdict.ts';
+
+export const FAMILIES = ['ipv4', 'ipv6'] as const;
 
 export const hasPoller = ({ observations }: Address): boolean =>
   observations.some(({ isScheduled }) => isScheduled);
@@ -13,12 +15,11 @@ const leavesOut = ({ pollsBoth, observer }: Observation, other: Address): boolea
 
 /** Returns true if the cache's pollers use only its other family. They may have another protocol than this monitor. */
 export function isUnpolled(address: Address): boolean {
-  // A monitor in legacy mode also polls the caches that a firewall keeps from it.
-  if (address.observations.some((one) => one.isScheduled && (isAnswer(one) || !one.observer.isOlder)))
-    return false;
+  // A verdict may come from a monitor that polls all caches, even those that a firewall keeps from it.
+  if (address.observations.some((one) => one.isScheduled && (isAnswer(one) || !one.isVerdict))) return false;
   const other = address.cache.addresses.find((one) => one !== address);
   const pollers = other?.observations.filter((one) => one.isScheduled && one.pollsBoth !== true) ?? [];
-  if (hasPoller(address)) return pollers.some((one) => isAnswer(one) && !one.observer.isOlder);
+  if (hasPoller(address)) return pollers.some((one) => isAnswer(one) && !one.isVerdict);
   return pollers.some((one) => isAnswer(one) || address.last === null);
 }
 

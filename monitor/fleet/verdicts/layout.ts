@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { ObservedCache } from './observed-cache.ts';
+import type { ObservedCache } from './address.ts';
 
 /** Numbers the caches of the CDN, so that monitors with the same `hash` can name many of them in a few bytes. */
 export class Layout {

@@ -5,21 +5,23 @@ import type { Measurement } from '../../health/cause.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { isUnmeasured } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
+import { sameVerdict } from '../../health/verdict.ts';
+import { MAX_DELAY_MS } from './timing.ts';
 
 /** A monitor, as this one knows it. */
 export interface Observer {
   readonly group: GroupName;
-  /** Empty for a whole group of older monitors. */
+  /** Empty for a group that answers as a whole. */
   readonly name: string;
-  /** True for Go monitors, early releases and monitors in legacy mode. They send only verdicts. */
-  readonly isOlder: boolean;
+  /** False if `paths` stays empty. It then becomes neither a deputy nor a stand-in. */
+  readonly sharesPaths: boolean;
   /** The time of its latest news, received directly or through another monitor. */
   heardMs: number;
   /** The start of its latest poll that got any response from a cache. */
   respondedMs: number;
   /** True while it has not polled all its caches yet. */
   isStarting: boolean;
-  /** True if it takes over the cachegroups for which it is chosen. False for version 0.2.0 and `group_failover_ms` 0. */
+  /** True if it takes over the cachegroups for which it is chosen. */
   takesOver: boolean;
   /** The last time at which it was short of CPU, or had checks that could not start yet. */
   busyMs: number;
@@ -46,6 +48,10 @@ export interface Observation {
   readonly verdict: Verdict;
   /** True for a scheduled poll, false for a check. The first polls of a new poller count as checks. */
   readonly isScheduled: boolean;
+  /** True if `atMs` only says when the result was read. The poll may be an interval older. */
+  readonly isUndated?: boolean;
+  /** True for a finished verdict instead of a poll. It has its final text, and may repeat that of another monitor. */
+  readonly isVerdict?: boolean;
   /** What a scheduled poll cannot measure yet. Normally absent. A check lacks all measurements. */
   readonly lacks?: readonly Measurement[] | undefined;
   /** True if the observer polls the other IP family too. Otherwise its verdict also says how that family follows. */
@@ -91,3 +97,27 @@ export function cannotMeasure(
   const { needs } = findingsOf(finding.verdict.cause);
   return needs !== undefined && (!isScheduled || lacks?.includes(needs) === true);
 }
+
+/** After a restart a monitor's sequence may be lower, so a much newer observation wins anyway. */
+export const isNewer = (next: Observation, known: Observation): boolean =>
+  next.isUndated
+    ? next.atMs > known.atMs
+    : next.sequence > known.sequence || next.atMs > known.atMs + MAX_DELAY_MS;
+
+/** Returns true for a scheduled poll with nothing to report. */
+export const isRoutine = ({ result, isScheduled, sinceMs, lacks }: Observation): boolean =>
+  result === 'healthy' && lacks === undefined && isScheduled && sinceMs === null;
+
+export const differs = (a: Observation, b: Observation): boolean =>
+  a.result !== b.result ||
+  isServing(a) !== isServing(b) ||
+  isSlow(a) !== isSlow(b) ||
+  a.isConfirmed !== b.isConfirmed ||
+  a.isScheduled !== b.isScheduled ||
+  a.lacks?.length !== b.lacks?.length ||
+  hasLatePoll(a) !== hasLatePoll(b) ||
+  (a.result === 'healthy' &&
+    a.verdict !== b.verdict &&
+    !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
+
+const hasLatePoll = ({ sinceMs, atMs }: Observation): boolean => sinceMs !== null && sinceMs > atMs;

@@ -2,18 +2,18 @@ import { type CachegroupName, cachegroupName, type GroupName } from '../../../co
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { NEVER, type Observer, type Path } from './observation.ts';
-import { TIME_TOLERANCE_MS } from './rule.ts';
-
-/** A monitor is forgotten after this time without news. Until then it gets its paths back if it restarts. */
-export const FORGET_MS = 600_000;
-
-/** Reports of the same failure differ by less than this. Of two separate failures, the earlier one counts. */
-const SAME_FAILURE_MS = 5000;
+import { FORGET_MS, HOP_MS, MAX_DELAY_MS } from './timing.ts';
 
 const NO_PATH: Path = { answeredMs: NEVER, failingMs: null, probeMs: 0 };
 
 export const pathKey = (family: Family, cachegroup: CachegroupName): string => `${family} ${cachegroup}`;
 const cachegroupOf = (key: string): CachegroupName => cachegroupName(key.slice(key.indexOf(' ') + 1));
+
+/** Returns true if a monitor's latest polls of a cachegroup have all failed. */
+export const isFailingOn = ({ paths }: Observer, path: string): boolean => paths.get(path)?.failingMs != null;
+
+export const hasAnswerSince = (monitor: Observer, path: string, sinceMs: number): boolean =>
+  !isFailingOn(monitor, path) && (monitor.paths.get(path)?.answeredMs ?? NEVER) > sinceMs;
 
 /** The monitors that this one has heard of, and the cachegroups that each of them reaches. */
 export class Observers {
@@ -28,12 +28,20 @@ export class Observers {
   readonly #changedMs = new Map<string, number>();
 
   /** Returns a monitor, and adds it if it is new. */
-  get(group: GroupName, name: string, isOlder = false): Observer {
-    const key = JSON.stringify([group, name, isOlder]);
+  register(group: GroupName, name: string, sharesPaths = true): Observer {
+    const key = JSON.stringify([group, name, sharesPaths]);
     let observer = this.#known.get(key);
     if (observer === undefined) {
       const times = { heardMs: NEVER, respondedMs: NEVER, busyMs: NEVER };
-      observer = { group, name, isOlder, ...times, isStarting: false, takesOver: false, paths: new Map() };
+      observer = {
+        group,
+        name,
+        sharesPaths,
+        ...times,
+        isStarting: false,
+        takesOver: false,
+        paths: new Map(),
+      };
       this.#known.set(key, observer);
     }
     return observer;
@@ -62,7 +70,8 @@ export class Observers {
     const known = paths.get(key) ?? NO_PATH;
     const answeredMs = Math.max(known.answeredMs, news.answeredMs ?? NEVER);
     const [one, other] = [known.failingMs, news.failingMs].filter((ms) => ms != null && ms > answeredMs);
-    const choose = Math.abs((one ?? 0) - (other ?? 0)) < SAME_FAILURE_MS ? Math.max : Math.min;
+    // Reports of the same failure differ a little. Of two separate failures, the earlier one counts.
+    const choose = Math.abs((one ?? 0) - (other ?? 0)) < MAX_DELAY_MS ? Math.max : Math.min;
     const failingMs = one == null ? null : choose(one, other ?? one);
     const isCurrent = answeredMs === news.answeredMs;
     paths.set(key, { answeredMs, failingMs, probeMs: (isCurrent && news.probeMs) || known.probeMs });
@@ -108,15 +117,15 @@ export class Observers {
   /** Returns true if a monitor fails on a path, and another has had an answer since that began. */
   hasLost({ paths }: Observer, key: string): boolean {
     const failingMs = paths.get(key)?.failingMs ?? null;
-    return failingMs !== null && this.lastAnswerMs(key) > failingMs + 2 * TIME_TOLERANCE_MS;
+    return failingMs !== null && this.lastAnswerMs(key) > failingMs + 2 * HOP_MS;
   }
 
-  /** A witness has reached a cachegroup, and has not failed since where another monitor succeeded. */
-  isWitness(observer: Observer, key: string): boolean {
+  /** Returns true if a monitor has reached a cachegroup, and has not failed since where another monitor succeeded. */
+  normallyReaches(observer: Observer, key: string): boolean {
     return this.hasReached(observer, key) && !this.hasLost(observer, key);
   }
 
-  /** Returns the cachegroups that some of these monitors have lost, and none is a witness for. Sorted. */
+  /** Returns the cachegroups that some of these monitors have lost, and none of them reaches. Sorted. */
   unreachableFrom(monitors: readonly Observer[]): CachegroupName[] {
     const [lost, reached] = [new Set<CachegroupName>(), new Set<CachegroupName>()];
     for (const monitor of monitors) {

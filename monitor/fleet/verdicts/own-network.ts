@@ -1,11 +1,24 @@
-import type { CachegroupName, GroupName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
+import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
+import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
 import { reachedCache } from '../../pipeline/poll-review.ts';
-import { type AwaitsChecks, CatchUp } from './catch-up.ts';
+import { PathTime } from '../../poll/path-time.ts';
+import { CatchUp } from './catch-up.ts';
+import { FAMILIES } from './families.ts';
 import { NEVER } from './observation.ts';
-import { maxSilenceMs, type VerdictRules } from './timing.ts';
+import { hasAnswerSince, pathKey } from './observers.ts';
+import type { Records } from './records.ts';
+import { FAR_MS, JITTER_MS, lateReportsMs, maxSilenceMs, threeReportsMs, twoReportsMs } from './timing.ts';
+import type { VerdictsConfig } from './verdicts-config.ts';
+
+/** How a poll of any kind has ended. */
+export interface PollEnd {
+  readonly response: Response;
+  readonly durationMs: number;
+  /** As `atMs` in `Observation`. */
+  readonly endMs: number;
+}
 
 /** The recent moments at which something worked. */
 class Moments {
@@ -27,15 +40,6 @@ class Moments {
   }
 }
 
-/** Assumed for a group until its first response. */
-const DEFAULT_ROUND_TRIP_MS = 100;
-
-/** A group that has never responded faster than this is in another data centre. */
-const FAR_MS = 50;
-
-/** A response that takes this much longer than usual has waited somewhere. */
-const JITTER_MS = 100;
-
 /** Returns when the network worked. A request that has waited for it proves nothing about the time when it was sent. */
 const provenMs = (fastest: RecentMinimum, sentMs: number, arrivedMs: number): number =>
   Math.max(sentMs, arrivedMs - fastest.addAt(arrivedMs, arrivedMs - sentMs) - JITTER_MS);
@@ -44,11 +48,10 @@ const provenMs = (fastest: RecentMinimum, sentMs: number, arrivedMs: number): nu
 export class OwnNetwork {
   /** While there are other sites, they count in place of groups: the groups of one site share its uplink. */
   sites: ReadonlySet<GroupName> = new Set();
-  #rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'> = { intervalMs: 0, peerIntervalMs: 0 };
-  /** The cachegroups that have caches in service, each with true if only the uplink leads to it. */
-  cachegroups: ReadonlyMap<CachegroupName, boolean> = new Map();
-  #otherGroups = 0;
-  #usesNetwork = false;
+  readonly catchUp = new CatchUp();
+  readonly #known: Records;
+  readonly #heardSites = new Set<GroupName>();
+  readonly #pathTimes = new Map<CachegroupName, PathTime>();
   /** Responses of caches to this monitor, by the start of the poll. */
   readonly #byCachegroup = new Map<CachegroupName, Moments>();
   /** The cachegroups that have sent a usable answer. An HTTP error may come from a firewall on this side of the uplink. */
@@ -67,30 +70,53 @@ export class OwnNetwork {
   readonly #askedMs = new Map<GroupName, number>();
   /** The last response of a cache to any monitor that is heard. */
   #reachedMs = NEVER;
-  readonly #catchUp: CatchUp;
 
-  constructor(awaitsChecks: AwaitsChecks) {
-    this.#catchUp = new CatchUp(awaitsChecks);
+  constructor(known: Records) {
+    this.#known = known;
   }
 
-  configure(rules: VerdictRules, otherGroups: number, usesNetwork: boolean, nowMs: number): void {
-    // A silence that was normal so far must not count under a shorter limit.
-    const wasConnected = this.#rules.intervalMs > 0 && this.#silenceReason(nowMs) === null;
-    const isStricter = !this.#usesNetwork || maxSilenceMs(rules) < maxSilenceMs(this.#rules);
+  /** Call it before a config takes effect. A silence that was normal so far must not count under a shorter limit. */
+  prepareFor(next: VerdictsConfig): void {
+    const { config, nowMs } = this.#known;
+    const wasConnected = config.intervalMs > 0 && this.#silenceReason(nowMs) === null;
+    const isStricter = !config.usesNetwork || maxSilenceMs(next) < maxSilenceMs(config);
     if (wasConnected && isStricter) this.#reachedMs = nowMs;
-    this.#rules = rules;
-    this.#otherGroups = otherGroups;
-    this.#usesNetwork = usesNetwork;
   }
 
-  /** Records a poll that ended at `endMs`, if the cache responded with any status. */
-  cachePolled(
-    cachegroup: CachegroupName,
-    { response, durationMs }: { readonly response: Response; readonly durationMs: number },
-    isUsable: boolean,
-    endMs: number,
-    nowMs: number,
-  ): void {
+  /** Gives each cachegroup of a new config its `PathTime`. */
+  followCachegroups(): void {
+    const { caches, surroundings } = this.#known;
+    keepOnly(this.#pathTimes, caches.byCachegroup);
+    for (const cachegroup of caches.byCachegroup.keys()) {
+      const toOwnerMs = (): number =>
+        Math.max(0, ...surroundings.ownersOf(cachegroup).map((owner) => this.roundTripTo(owner)));
+      getOrCreate(this.#pathTimes, cachegroup, () => new PathTime(toOwnerMs));
+    }
+  }
+
+  pathTo(name: CacheName): PathTime | undefined {
+    const cache = this.#known.caches.get(name);
+    return cache && this.#pathTimes.get(cache.cachegroup);
+  }
+
+  /**
+   * Updates which sites should be heard. One that has never been is not running yet, unless this monitor cannot
+   * reach its caches either: then this site may be the one that is cut off.
+   */
+  reviewSites(): void {
+    const { self, observers, config } = this.#known;
+    const { others } = config.sites;
+    for (const { group } of observers.heardSince(0)) if (others.has(group)) this.#heardSites.add(group);
+    const reaches = (one: CachegroupName): boolean =>
+      FAMILIES.some((family) => hasAnswerSince(self, pathKey(family, one), NEVER));
+    const expected = [...others].filter(
+      ([group, share]) => this.#heardSites.has(group) || (share.length > 0 && !share.some(reaches)),
+    );
+    this.sites = new Set(expected.map(([group]) => group));
+  }
+
+  /** Records a poll or a probe, if the cache responded with any status. */
+  cachePolled(cachegroup: CachegroupName, { response, durationMs, endMs }: PollEnd, isUsable: boolean): void {
     if (!reachedCache(response)) return;
     if (isUsable) this.#reached.add(cachegroup);
     const sentMs = endMs - durationMs;
@@ -99,8 +125,8 @@ export class OwnNetwork {
     const workedMs = response === 'partial' ? sentMs : provenMs(fastest, sentMs, endMs);
     getOrCreate(this.#byCachegroup, cachegroup, () => new Moments()).add(workedMs);
     this.#anyCache.add(workedMs);
-    if (this.cachegroups.get(cachegroup)) this.#beyondUplink.add(workedMs);
-    this.cachesReached(nowMs, nowMs);
+    if (this.#known.config.cachegroups.get(cachegroup)) this.#beyondUplink.add(workedMs);
+    this.cachesReached(this.#known.nowMs);
   }
 
   /** Records that a cache responded to a monitor of another group. */
@@ -109,14 +135,16 @@ export class OwnNetwork {
   }
 
   /** Records that some monitor reached a cache at this time. */
-  cachesReached(timeMs: number, nowMs: number): void {
+  cachesReached(timeMs: number): void {
+    const { nowMs } = this.#known;
     const wasCutOff = this.#reachedMs > NEVER && this.#silenceReason(nowMs) !== null;
     this.#reachedMs = Math.max(this.#reachedMs, timeMs);
-    if (wasCutOff && this.#silenceReason(nowMs) === null) this.#catchUp.restart(this.#rules, nowMs);
+    if (wasCutOff && this.#silenceReason(nowMs) === null) this.catchUp.restart(this.#known);
   }
 
   /** Records a response of another group, whose first byte arrived at `arrivedMs`. */
   groupResponded(group: GroupName, sentMs: number, arrivedMs: number): void {
+    if (group === this.#known.self.group) return;
     const workedMs = provenMs(
       getOrCreate(this.#roundTrips, group, () => new RecentMinimum()),
       sentMs,
@@ -129,7 +157,9 @@ export class OwnNetwork {
 
   /** Returns true if a group has responded to the latest regular request. */
   reaches(group: GroupName, nowMs: number): boolean {
-    return nowMs - this.lastAnsweredMs(group) < 1.25 * this.#rules.peerIntervalMs + this.roundTripTo(group);
+    return (
+      nowMs - this.lastAnsweredMs(group) < lateReportsMs(this.#known.config, 1) + this.roundTripTo(group)
+    );
   }
 
   /** Returns the start of the last request that a group has answered. */
@@ -144,9 +174,8 @@ export class OwnNetwork {
 
   /** Returns true if a group has stopped sending requests. Those of a site may go to another monitor first. */
   isDeaf(group: GroupName, nowMs: number, stretch = 1): boolean {
-    return (
-      nowMs - this.lastAskedMs(group) > (this.sites.has(group) ? 3 : 2) * stretch * this.#rules.peerIntervalMs
-    );
+    const limitMs = this.sites.has(group) ? threeReportsMs : twoReportsMs;
+    return nowMs - this.lastAskedMs(group) > stretch * limitMs(this.#known.config);
   }
 
   lastAskedMs(group: GroupName): number {
@@ -156,7 +185,7 @@ export class OwnNetwork {
   /** The round trip to the farthest group. */
   get roundTripMs(): number {
     const each = [...this.#roundTrips.values()].map(({ value }) => value ?? 0);
-    return each.length === 0 ? DEFAULT_ROUND_TRIP_MS : Math.max(...each);
+    return each.length === 0 ? JITTER_MS : Math.max(...each);
   }
 
   /** Returns the round trip to a group, or 0 if it has never responded. */
@@ -173,7 +202,7 @@ export class OwnNetwork {
 
   /** The number of other sites, or of other groups if there are no sites. */
   get others(): number {
-    return this.sites.size || this.#otherGroups;
+    return this.sites.size || this.#known.config.otherGroups;
   }
 
   /** Returns true if another site or a far group has responded since this time, or is the only one that could. */
@@ -203,15 +232,16 @@ export class OwnNetwork {
 
   /** Returns true if no other group has responded lately, so that only caches can show that the network works. */
   hearsNoGroup(nowMs: number): boolean {
-    return this.others > 0 && nowMs - this.#anyGroup.latestMs > 2 * this.#rules.peerIntervalMs;
+    return this.others > 0 && nowMs - this.#anyGroup.latestMs > twoReportsMs(this.#known.config);
   }
 
   /** Returns true if most of the cachegroups that this monitor used to reach have responded, and not just near ones. */
   #reachedMost(failing: CachegroupName, had: (moments?: Moments) => boolean): boolean {
-    const isUsual = (one: CachegroupName): boolean => !this.cachegroups.get(one) || this.#reached.has(one);
-    const expected = [...this.cachegroups.keys()].filter((one) => isUsual(one) || !isUsual(failing));
+    const { cachegroups } = this.#known.config;
+    const isFar = (one: CachegroupName): boolean => cachegroups.get(one) === true;
+    const isUsual = (one: CachegroupName): boolean => !isFar(one) || this.#reached.has(one);
+    const expected = [...cachegroups.keys()].filter((one) => isUsual(one) || !isUsual(failing));
     const responding = expected.filter((one) => had(this.#byCachegroup.get(one)));
-    const isFar = (one: CachegroupName): boolean => this.cachegroups.get(one) === true;
     return 2 * responding.length > expected.length && (responding.some(isFar) || !expected.some(isFar));
   }
 
@@ -223,14 +253,14 @@ export class OwnNetwork {
     const { others } = this;
     if (others !== 1) return others === 0;
     const isAsked = [...this.#askedMs.keys()].some((one) => this.isOutside(one) && !this.isDeaf(one, nowMs));
-    return !isAsked && nowMs - this.#anyGroup.latestMs > 2 * this.#rules.peerIntervalMs;
+    return !isAsked && this.hearsNoGroup(nowMs);
   }
 
   /** Returns why this monitor must not serve verdicts now, or null if it may. */
   cutOffReason(nowMs: number): string | null {
     return (
       this.#silenceReason(nowMs) ??
-      (this.#catchUp.isRunning(nowMs)
+      (this.catchUp.isRunning(this.#known.caches, nowMs)
         ? 'caches answer again, but this monitor has not yet asked all of them and all groups'
         : null)
     );
@@ -238,7 +268,7 @@ export class OwnNetwork {
 
   /** Returns true if this monitor should poll some cache now, so that it does not count as cut off. */
   isQuiet(nowMs: number): boolean {
-    return nowMs - this.#reachedMs > maxSilenceMs(this.#rules) / 2;
+    return nowMs - this.#reachedMs > maxSilenceMs(this.#known.config) / 2;
   }
 
   /** Returns true if another group is one of the `others`. */
@@ -248,7 +278,7 @@ export class OwnNetwork {
 
   #silenceReason(nowMs: number): string | null {
     const silenceMs = nowMs - this.#reachedMs;
-    if (!this.#usesNetwork || silenceMs <= maxSilenceMs(this.#rules)) return null;
+    if (!this.#known.config.usesNetwork || silenceMs <= maxSilenceMs(this.#known.config)) return null;
     const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';
     return `no cache has answered ${since}: either all are down, or this monitor is cut off from the caches`;
   }

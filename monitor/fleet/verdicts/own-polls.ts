@@ -1,37 +1,22 @@
-import { hasOwnVerdict } from '../../health/cache-state.ts';
+import type { CacheName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import { isProtected } from '../../health/damping.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { lacksResponse, type Response } from '../../pipeline/poll-review.ts';
-import type { Blindness } from './blindness.ts';
-import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
-import type { Address, ObservedCache } from './observed-cache.ts';
-import type { Observers } from './observers.ts';
-import type { OwnNetwork } from './own-network.ts';
-import { networkToleranceMs } from './timing.ts';
+import type { Address } from './address.ts';
+import { showsReach } from './cache-reach.ts';
+import type { Knowledge } from './knowledge.ts';
+import { isAnswer, NEVER, type Observation } from './observation.ts';
+import type { OpinionQueue } from './opinion-queue.ts';
+import type { PollEnd } from './own-network.ts';
+import { scheduledResult } from './poll-results.ts';
+import type { Probes } from './probes.ts';
+import { networkToleranceMs, roundMs } from './timing.ts';
 
-/** A finished poll or check by this monitor. */
-export interface OwnPoll
-  extends Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs' | 'errorShare' | 'lacks'> {
-  readonly response: Response;
-  readonly durationMs: number;
-  /** As `atMs` in `Observation`. */
-  readonly endMs: number;
-}
-
-export interface OwnPollsOptions {
-  readonly self: () => Observer;
-  readonly observers: Observers;
-  readonly network: OwnNetwork;
-  readonly blindness: Pick<Blindness, 'hadUplink'>;
-  readonly now: () => number;
-  readonly intervalMs: () => number;
-  /** As in `EventLoopStalls`. */
-  readonly stretch: () => number;
-  /** Polls other caches and groups now, to find out whether this monitor's network works. */
-  readonly testNetwork: (address: Address) => void;
-  readonly pollNeighbour: (address: Address) => void;
-  readonly pollAgain: (address: Address) => void;
-  readonly onObservation: (address: Address, observation: Observation) => void;
-}
+/** A finished poll by this monitor, scheduled or as a deputy. */
+type OwnPoll = PollEnd &
+  Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs' | 'errorShare' | 'lacks'>;
 
 type Draft = Omit<Observation, 'observer' | 'sequence' | 'changedMs'>;
 
@@ -65,16 +50,21 @@ const URGENT_FAILURES = 2;
  * returned only for a moment.
  */
 export class OwnPolls {
-  readonly #options: OwnPollsOptions;
+  readonly #known: Knowledge;
+  readonly #probes: Probes;
+  readonly #queue: OpinionQueue;
   readonly #failures = new WeakMap<Address, Failures>();
   /** The failures that wait for proof that the network works, with the end of the wait. */
   readonly #unconfirmed = new Map<Address, number>();
   /** The answers of caches that have had too few polls here. */
   readonly #early = new WeakMap<Address, Draft>();
   #isAlone = false;
+  #pollersRevision = 0;
 
-  constructor(options: OwnPollsOptions) {
-    this.#options = options;
+  constructor(known: Knowledge, probes: Probes, queue: OpinionQueue) {
+    this.#known = known;
+    this.#probes = probes;
+    this.#queue = queue;
   }
 
   /** True while a new failure waits for proof that the network works. */
@@ -82,74 +72,128 @@ export class OwnPolls {
     return this.#unconfirmed.size > 0;
   }
 
-  /** Notes that a poll has had no response for half its timeout. Other monitors start their checks now. */
-  retried(address: Address): void {
-    const { now, testNetwork } = this.#options;
-    const failures = this.#failuresOf(address, now() - address.cache.timeoutMs / 2);
-    if (!failures.isConfirmed && failures.count < URGENT_FAILURES) testNetwork(address);
-    failures.retriedMs = failures.latestMs = now();
-    const { own } = address;
-    if (own !== null && isAnswer(own)) this.#publish(address, { ...own, sinceMs: failures.sinceMs });
+  /** Takes the retry of a scheduled poll, unless its failure would not count. */
+  scheduledRetry(name: CacheName, family: Family): void {
+    const { caches, config } = this.#known;
+    const address = caches.find(name, family);
+    if (address === undefined || family === config.missingFamily) return;
+    if (!address.cache.state.toleratesFailure(family)) this.retried(address);
   }
 
+  /** Notes that a poll has had no response for half its timeout. The deputies start their polls now. */
+  retried(address: Address): void {
+    const { nowMs } = this.#known;
+    const failures = this.#failuresOf(address, nowMs - address.cache.timeoutMs / 2);
+    if (!failures.isConfirmed && failures.count < URGENT_FAILURES) this.#testNetwork(address);
+    failures.retriedMs = failures.latestMs = nowMs;
+    const { own } = address;
+    if (own !== null && isAnswer(own)) this.#observe(address, { ...own, sinceMs: failures.sinceMs });
+  }
+
+  /** Takes a scheduled poll that `CacheStates` has recorded. */
+  polled(poll: ParsedPoll, response: Response): void {
+    const { caches, config } = this.#known;
+    const address = caches.find(poll.cache, poll.family);
+    if (address === undefined) return;
+    const isUsable = poll.outcome.kind === 'sample';
+    const end = { response, durationMs: poll.durationMs, endMs: poll.monotonicMs };
+    this.recordResponse(address, end, isUsable);
+    if (showsReach(address.cache.state.monitored, poll)) caches.reached.add(address);
+    const result = scheduledResult(address, poll, config);
+    if (result !== null) this.record(address, { ...result, ...end, isScheduled: true });
+    else if (isUsable && poll.poller === 'health') this.#forgetFailures(address);
+    this.release(poll.cache);
+  }
+
+  /** Records what a poll says about this monitor's network and its path. */
+  recordResponse({ cache, path }: Address, poll: PollEnd, isUsable: boolean): void {
+    const { self, observers, network } = this.#known;
+    network.cachePolled(cache.cachegroup, poll, isUsable);
+    if (isUsable) observers.mergePath(self, path, { answeredMs: poll.endMs });
+  }
+
+  /** Records what a poll says about its cache. */
   record(address: Address, poll: OwnPoll): void {
     const { result } = poll;
     const { own } = address;
     // A timeout ends now. A response may have waited unread while this process was paused.
-    const atMs = lacksResponse(poll.response) ? this.#options.now() : poll.endMs;
+    const atMs = lacksResponse(poll.response) ? this.#known.nowMs : poll.endMs;
     let sinceMs: number | null = null;
     let isConfirmed = false;
     if (result === 'failed') ({ sinceMs, isConfirmed } = this.#failed(address, poll, atMs));
-    else this.forgetFailures(address);
+    else this.#forgetFailures(address);
     if (result === 'unhealthy') sinceMs = own?.result === result ? Math.min(own.sinceMs ?? atMs, atMs) : atMs;
     const draft = { ...poll, isConfirmed, atMs, sinceMs: sinceMs === null ? null : Math.min(sinceMs, atMs) };
     this.#early.delete(address);
     if (result === 'failed' || !poll.isScheduled || hasOwnVerdict(address.cache.state))
-      this.#publish(address, draft);
+      this.#observe(address, draft);
     else {
       this.#early.set(address, draft);
       // It shows that the cache is reachable, but must not become the first state that routers get.
-      if (address.last !== null || own !== null) this.#publish(address, { ...draft, isScheduled: false });
+      if (address.last !== null || own !== null) this.#observe(address, { ...draft, isScheduled: false });
     }
   }
 
   /** Reports the first answers of a cache as scheduled polls, once it has had enough of them. */
-  release({ addresses, state }: ObservedCache): void {
-    for (const address of hasOwnVerdict(state) ? addresses : []) {
+  release(name: CacheName): void {
+    const cache = this.#known.caches.get(name);
+    for (const address of cache !== undefined && hasOwnVerdict(cache.state) ? cache.addresses : []) {
       const draft = this.#early.get(address);
-      if (draft !== undefined && this.#early.delete(address)) this.#publish(address, draft);
+      if (draft !== undefined && this.#early.delete(address)) this.#observe(address, draft);
     }
   }
 
-  /** Turns the last scheduled poll into a check, because this monitor has stopped polling the cache. */
-  stopped(address: Address): void {
-    this.#early.delete(address);
-    if (address.own?.isScheduled === true) this.#publish(address, { ...address.own, isScheduled: false });
+  /** A cache that cannot be polled has a verdict from the config, which the other monitors need too. */
+  recordUnpollable(): void {
+    const { caches, config, nowMs } = this.#known;
+    for (const { state, addresses } of caches.unpollable) {
+      const { phase, verdict } = state;
+      const [address] = addresses;
+      if (phase !== 'unpollable' || verdict === null || address === undefined) continue;
+      if (nowMs - (address.own?.atMs ?? NEVER) < config.intervalMs) continue;
+      const poll = { isScheduled: true, response: 'unsent', durationMs: 0, lastPollMs: null } as const;
+      this.record(address, { ...poll, endMs: nowMs, result: 'unhealthy', verdict });
+    }
   }
 
-  forgetFailures(address: Address): void {
+  /** After a handover, this monitor's last polls must not look like those of an owner. */
+  #retractPolls(): void {
+    const { caches, surroundings } = this.#known;
+    if (this.#pollersRevision === surroundings.states.pollersRevision) return;
+    this.#pollersRevision = surroundings.states.pollersRevision;
+    for (const { state, addresses } of caches.all) {
+      for (const address of isPolledLocally(state) ? [] : addresses) {
+        this.#early.delete(address);
+        if (address.own?.isScheduled) this.#observe(address, { ...address.own, isScheduled: false });
+      }
+    }
+  }
+
+  #forgetFailures(address: Address): void {
     if (this.#failures.delete(address)) this.#unconfirmed.delete(address);
   }
 
   /** Confirms the failures whose proof has arrived since they ended. */
-  tick(doubts: Iterable<Address>, nowMs: number): void {
+  tick(): void {
+    const { caches, network, nowMs } = this.#known;
+    this.#retractPolls();
     for (const [address, untilMs] of this.#unconfirmed) {
       if (nowMs > untilMs) this.#unconfirmed.delete(address);
       else this.#confirmLater(address, nowMs);
     }
     // A monitor that has just lost its only neighbour needs less proof.
     const wasAlone = this.#isAlone;
-    this.#isAlone = this.#options.network.isAlone(nowMs);
-    if (this.#isAlone && !wasAlone) for (const address of [...doubts]) this.#confirmLater(address, nowMs);
+    this.#isAlone = network.isAlone(nowMs);
+    if (this.#isAlone && !wasAlone) for (const address of caches.doubts) this.#confirmLater(address, nowMs);
   }
 
   #failed(address: Address, { response, durationMs, isScheduled }: OwnPoll, nowMs: number): Failures {
-    const { self, observers, testNetwork, pollAgain } = this.#options;
+    const { self, observers } = this.#known;
     const { cache, path } = address;
     const startMs = nowMs - durationMs;
     const failures = this.#failuresOf(address, startMs);
     const wasConfirmed = failures.isConfirmed;
-    failures.isPathLost = observers.hasLost(self(), path);
+    failures.isPathLost = observers.hasLost(self, path);
     failures.count++;
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
     failures.latestMs = nowMs;
@@ -159,17 +203,17 @@ export class OwnPolls {
     if (needsProof) this.#unconfirmed.set(address, nowMs + cache.timeoutMs);
     else this.#unconfirmed.delete(address);
 
-    const known = self().paths.get(path);
+    const known = self.paths.get(path);
     if (
       known?.failingMs == null &&
       (known?.answeredMs ?? NEVER) < failures.sinceMs - networkToleranceMs(cache.timeoutMs)
     )
-      observers.mergePath(self(), path, { failingMs: failures.sinceMs });
+      observers.mergePath(self, path, { failingMs: failures.sinceMs });
 
     // This failure may confirm an earlier one over the other IP family.
     for (const one of cache.addresses) if (one !== address) this.#confirmLater(one, nowMs);
-    if (needsProof) testNetwork(address);
-    else if (failures.count === 1) this.#options.pollNeighbour(address);
+    if (needsProof) this.#testNetwork(address);
+    else if (failures.count === 1) this.#probes.pollNeighbour(address);
     // A dead cache stays up until both IP families have failed, so the other one comes first (D152).
     const mayBeUp = ({ own }: Address): boolean =>
       own?.result !== 'unhealthy' || isProtected(cache.state.monitored);
@@ -179,9 +223,9 @@ export class OwnPolls {
     const unsure = cache.addresses.find((one) => this.#failures.get(one)?.isConfirmed === false);
     // The checks before a takeover may have left the other family out.
     const isFirst = failures.count === 1 || (isScheduled && address.own?.isScheduled === false);
-    if (isFirst && other !== undefined) pollAgain(other);
-    else if (isUrgent) pollAgain(address);
-    else if (failures.isConfirmed && !wasConfirmed && unsure !== undefined) pollAgain(unsure);
+    if (isFirst && other !== undefined) this.#pollAgain(other);
+    else if (isUrgent) this.#pollAgain(address);
+    else if (failures.isConfirmed && !wasConfirmed && unsure !== undefined) this.#pollAgain(unsure);
     return failures;
   }
 
@@ -192,18 +236,18 @@ export class OwnPolls {
     const { hadNetwork } = failures;
     if (this.#confirm(address, failures, nowMs)) {
       this.#unconfirmed.delete(address);
-      this.#publish(address, { ...own, isConfirmed: true });
+      this.#observe(address, { ...own, isConfirmed: true });
     } else if (failures.hadNetwork && !hadNetwork) {
       // Only the proof for the time after the request is missing now.
       this.#unconfirmed.set(address, nowMs + address.cache.timeoutMs);
-      this.#options.testNetwork(address);
+      this.#testNetwork(address);
     }
   }
 
   #confirm(address: Address, failures: Failures, nowMs: number): boolean {
     if (failures.isConfirmed || failures.count < failures.needed) return failures.isConfirmed;
     const { cachegroup, timeoutMs, addresses } = address.cache;
-    const { network, blindness, intervalMs, self } = this.#options;
+    const { network, blindness, config, self } = this.#known;
     // A later failure over the other IP family serves as the second request.
     const both = addresses.map((one) => this.#failures.get(one)).filter((one) => one !== undefined);
     const attemptMs = Math.max(
@@ -214,8 +258,11 @@ export class OwnPolls {
       failures.sinceMs,
       ...both.filter(({ count }) => count <= URGENT_FAILURES).map((one) => one.sinceMs),
     );
-    const fromMs = Math.max(sinceMs - networkToleranceMs(timeoutMs), attemptMs - timeoutMs - intervalMs());
-    const silentMs = Math.min(sinceMs, self().paths.get(address.path)?.failingMs ?? sinceMs);
+    const fromMs = Math.max(
+      sinceMs - networkToleranceMs(timeoutMs),
+      attemptMs - timeoutMs - config.intervalMs,
+    );
+    const silentMs = Math.min(sinceMs, self.paths.get(address.path)?.failingMs ?? sinceMs);
     failures.hadNetwork =
       network.responded(cachegroup, fromMs, attemptMs) ||
       (network.worked(cachegroup, fromMs, attemptMs, nowMs) &&
@@ -228,30 +275,29 @@ export class OwnPolls {
 
   /** Continues the failures of an address, unless this monitor has not polled it for a while, or its path is back. */
   #failuresOf(address: Address, startMs: number): Failures {
-    const { now, intervalMs, stretch, observers, self } = this.#options;
+    const { nowMs, config, stretch, observers, self } = this.#known;
     const known = this.#failures.get(address);
-    const maxGapMs = (address.cache.addresses.length + 0.5) * intervalMs() * stretch();
+    const maxGapMs = roundMs(config, address.cache.addresses.length + 0.5) * stretch;
     // The answers that others got while the path was lost must not refute the failures after its return.
     const isPathBack =
       known?.isPathLost === true &&
       address.answeredMs > known.sinceMs &&
-      !observers.hasLost(self(), address.path);
+      !observers.hasLost(self, address.path);
     if (known !== undefined && startMs - known.latestMs < maxGapMs && !isPathBack) return known;
     const needed = address.cache.state.monitored.isFar ? 2 : 1;
-    const times = { sinceMs: now(), retriedMs: NEVER, attemptMs: NEVER, latestMs: now() };
+    const times = { sinceMs: nowMs, retriedMs: NEVER, attemptMs: NEVER, latestMs: nowMs };
     const failures = { ...times, needed, count: 0, hadNetwork: false, isConfirmed: false, isPathLost: false };
     this.#failures.set(address, failures);
     return failures;
   }
 
-  #publish(address: Address, poll: Draft): void {
-    const { self, now, onObservation } = this.#options;
+  #observe(address: Address, poll: Draft): void {
+    const { self, nowMs, effects } = this.#known;
     const { result, verdict, isScheduled, isConfirmed, atMs, sinceMs, lastPollMs, errorShare } = poll;
     // The clock makes the sequence continue after a restart.
-    const sequence = Math.max(Math.round(now()), (address.own?.sequence ?? 0) + 1);
-    const observer = self();
-    address.own = {
-      observer,
+    const sequence = Math.max(Math.round(nowMs), (address.own?.sequence ?? 0) + 1);
+    const observation = {
+      observer: self,
       result,
       verdict,
       isScheduled,
@@ -265,6 +311,21 @@ export class OwnPolls {
       sequence,
       changedMs: NEVER,
     };
-    onObservation(address, address.own);
+    address.setOwn(observation);
+    const caches = [address.cache];
+    const observations = [{ caches, family: address.family, observation }];
+    effects.push({ kind: 'step', input: { kind: 'observed', observations, caches } });
+  }
+
+  /** Polls other caches and groups now, to find out whether this monitor's network works. */
+  #testNetwork(address: Address): void {
+    this.#probes.pollNeighbour(address);
+    this.#probes.pollElsewhere(address.cache);
+    this.#known.effects.push({ kind: 'ask' });
+  }
+
+  #pollAgain(address: Address): void {
+    if (isPolledLocally(address.cache.state)) this.#known.effects.push({ kind: 'poll-soon', address });
+    else this.#queue.repeat(address);
   }
 }

@@ -22,8 +22,8 @@ import {
   verdictAfter,
 } from '../../health/verdict.ts';
 import type { Vitals } from '../../health/vitals.ts';
+import type { Address } from './address.ts';
 import type { Observation } from './observation.ts';
-import type { Address } from './observed-cache.ts';
 
 type Result = Pick<Observation, 'result' | 'verdict'>;
 
@@ -80,7 +80,7 @@ function mayBeFull(cache: MonitoredCache, vitals: Vitals | null): boolean {
 }
 
 /** A check keeps the hold that the owner has reported. It leaves the other IP family as it is. */
-export function checkResult(
+export function opinionResult(
   { cache: { state }, family }: Address,
   evaluation: PollEvaluation,
   protocol: PollingProtocol,

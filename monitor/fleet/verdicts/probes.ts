@@ -1,61 +1,21 @@
-import type { CachegroupName, CacheName } from '../../../common/ids.ts';
+import type { CachegroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { stableHash } from '../../../common/strings.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
-import type { PollEvaluation } from '../../health/verdict.ts';
-import type { Response } from '../../pipeline/poll-review.ts';
-import { isFailingOn } from './deputies.ts';
-import { isAnswer, NEVER, type Observer } from './observation.ts';
-import type { Address, ObservedCache } from './observed-cache.ts';
-import type { ObservedCaches } from './observed-caches.ts';
-import { type Observers, pathKey } from './observers.ts';
-import type { OwnNetwork } from './own-network.ts';
-import { networkToleranceMs } from './timing.ts';
-
-/** A poll outside the schedule. */
-export interface ExtraPoll {
-  readonly cache: CacheName;
-  readonly family: Family;
-  /** A probe uses a new connection, because a firewall may let old ones through. */
-  readonly isProbe: boolean;
-  /** True if the cache is down and fails this monitor's checks, so that one request will do. */
-  readonly isKnownDead?: boolean;
-  readonly onRetry?: () => void;
-}
-
-export interface ExtraPollResult {
-  readonly evaluation: PollEvaluation;
-  readonly response: Response;
-  readonly durationMs: number;
-  /** As `atMs` in `Observation`. */
-  readonly endMs: number;
-}
-
-/** Calls `done` once, later, with null if the poll says nothing about the cache. */
-export type SendPoll = (poll: ExtraPoll, done: (result: ExtraPollResult | null) => void) => void;
-
-export interface ProbesOptions {
-  readonly self: () => Observer;
-  readonly caches: ObservedCaches;
-  readonly observers: Observers;
-  readonly network: OwnNetwork;
-  readonly now: () => number;
-  readonly intervalMs: () => number;
-  /** As in `EventLoopStalls`. All pauses between probes grow with it. */
-  readonly stretch: () => number;
-  /** Returns caches with the status ONLINE, which show that the network works if all others are dead. */
-  readonly onlineCaches: () => readonly ProbeTarget[];
-  readonly send: SendPoll;
-}
+import type { Address, ObservedCache } from './address.ts';
+import { FAMILIES } from './families.ts';
+import type { Knowledge } from './knowledge.ts';
+import type { ExtraPollResult, SentProbe } from './messages.ts';
+import { isAnswer, NEVER } from './observation.ts';
+import { isFailingOn, pathKey } from './observers.ts';
+import { networkToleranceMs, PROBE_INTERVAL_MS } from './timing.ts';
+import type { ProbeTarget } from './verdicts-config.ts';
 
 /** A failing address whose cachegroup should be probed. A probe from before `sinceMs` is too old. */
-export interface Sample {
+export interface WantedProbe {
   readonly address: Address;
   readonly sinceMs: number;
 }
-
-export interface ProbeTarget extends Pick<ObservedCache, 'name' | 'cachegroup' | 'families'> {}
-
-export const PROBE_INTERVAL_MS = 30_000;
 
 /** After a failure, this many probes follow at the interval of health polls, each to another cache. */
 const QUICK_PROBES = 2;
@@ -65,9 +25,9 @@ const MAX_PROBES_PER_TICK = 20;
 /** The number of caches of a cachegroup that are searched for a living one. */
 const MAX_TRIED = 50;
 
-/** Polls single caches to learn about the network. The results are no observations of these caches. */
+/** Polls single caches to learn about the network. The results are no observations of these caches. All pauses grow with `stretch`. */
 export class Probes {
-  readonly #options: ProbesOptions;
+  readonly #known: Knowledge;
   /** The last probe of each path, and the number of failed ones in a row. */
   readonly #paths = new Map<string, { readonly startedMs: number; failures: number }>();
   /** The last test of the network, per cachegroup. The key null stands for any other cachegroup. */
@@ -76,58 +36,51 @@ export class Probes {
   readonly #nextIndexes = new Map<string, number>();
   #turn: number;
 
-  /** @param turn differs between monitors, so that they probe different caches */
-  constructor(options: ProbesOptions, turn: number) {
-    this.#options = options;
-    this.#turn = turn;
+  constructor(known: Knowledge) {
+    this.#known = known;
+    // Each monitor probes other caches.
+    this.#turn = stableHash(known.self.name);
   }
 
   /** Probes each cachegroup from which this monitor has had no answer for half a minute. */
-  tick(nowMs: number): void {
-    const { self, caches, network, intervalMs } = this.#options;
-    const stretch = this.#options.stretch();
+  tick(): void {
+    const { self, caches, network, config, stretch, nowMs } = this.#known;
     const needsProof =
       network.hearsNoGroup(nowMs) &&
       [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
     let started = 0;
     for (const [cachegroup, members] of caches.byCachegroup) {
-      for (const family of ['ipv4', 'ipv6'] as const) {
+      for (const family of FAMILIES) {
         const key = pathKey(family, cachegroup);
-        const { answeredMs = NEVER, failingMs = null } = self().paths.get(key) ?? {};
+        const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
         const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
         const isQuick = failingMs === null ? needsProof : failures <= QUICK_PROBES;
         const dueMs = isQuick
-          ? startedMs + stretch * intervalMs()
+          ? startedMs + stretch * config.intervalMs
           : Math.max(startedMs, answeredMs) + stretch * PROBE_INTERVAL_MS;
         if (nowMs < dueMs || started >= MAX_PROBES_PER_TICK / stretch) continue;
         if (this.#probePath(members, family, nowMs)) started++;
       }
     }
-    if (network.isQuiet(nowMs) && this.#isDue(null, NEVER, intervalMs())) this.#probeAny(null);
+    if (network.isQuiet(nowMs) && this.#claimTest(null, NEVER, config.intervalMs)) this.#probeAny(null);
   }
 
   /** Probes the cachegroup of an address: once when it has fallen silent, and then once per interval. */
-  sample({ address: { cache, family, path }, sinceMs }: Sample, nowMs: number): void {
-    const { caches, intervalMs, stretch } = this.#options;
+  probeFailing({ address: { cache, family, path }, sinceMs }: WantedProbe): void {
+    const { caches, config, stretch, nowMs } = this.#known;
     const startedMs = this.#paths.get(path)?.startedMs ?? NEVER;
     const isCurrent = startedMs >= sinceMs;
-    if (isCurrent && nowMs - startedMs < stretch() * intervalMs()) return;
-    this.#probePath(caches.byCachegroup.get(cache.cachegroup) ?? [], family, nowMs);
-  }
-
-  /** Polls another cache of a failing cache's cachegroup and one elsewhere, unless such have just responded. */
-  testNetwork(address: Address): void {
-    this.pollNeighbour(address);
-    this.pollElsewhere(address.cache);
+    if (isCurrent && nowMs - startedMs < stretch * config.intervalMs) return;
+    this.#probePath(caches.inCachegroup(cache.cachegroup), family, nowMs);
   }
 
   /** Polls another cache of the same cachegroup. Its answer tells other monitors that only this cache fails. */
   pollNeighbour({ cache, family, path }: Address): void {
-    const { caches, self } = this.#options;
+    const { caches, self } = this.#known;
     const { cachegroup } = cache;
     const withinMs = networkToleranceMs(cache.timeoutMs) / 2;
-    if (this.#isDue(cachegroup, self().paths.get(path)?.answeredMs ?? NEVER, withinMs)) {
-      const mate = this.#living(caches.byCachegroup.get(cachegroup) ?? [], family, cache);
+    if (this.#claimTest(cachegroup, self.paths.get(path)?.answeredMs ?? NEVER, withinMs)) {
+      const mate = this.#nextLiving(caches.inCachegroup(cachegroup), family, cache);
       if (mate !== undefined) this.#probe(mate, family);
     }
   }
@@ -135,15 +88,29 @@ export class Probes {
   /** Polls a cache of another cachegroup. Its response also shows other groups that not all caches are cut off. */
   pollElsewhere({ cachegroup, timeoutMs }: ObservedCache): void {
     const withinMs = networkToleranceMs(timeoutMs) / 2;
-    if (this.#isDue(null, this.#options.network.respondedMs(), withinMs)) this.#probeAny(cachegroup);
+    if (this.#claimTest(null, this.#known.network.respondedMs(), withinMs)) this.#probeAny(cachegroup);
+  }
+
+  record({ cache: { cachegroup }, family, sentMs }: SentProbe, poll: ExtraPollResult | null): void {
+    if (poll === null || poll.response === 'unsent') return;
+    const { self, observers, network } = this.#known;
+    const key = pathKey(family, cachegroup);
+    const isUsable = poll.evaluation.kind !== 'error';
+    network.cachePolled(cachegroup, poll, isUsable);
+    const probed = this.#paths.get(key);
+    if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;
+    const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
+    if (isUsable) observers.mergePath(self, key, { answeredMs: poll.endMs, probeMs: poll.durationMs });
+    else if (failingMs === null && answeredMs < sentMs)
+      observers.mergePath(self, key, { failingMs: poll.endMs });
   }
 
   /** Returns false if the cachegroup has no cache to probe. */
   #probePath(members: readonly ObservedCache[], family: Family, nowMs: number): boolean {
-    const cache = this.#living(members, family) ?? this.#lastToFail(members, family);
+    const cache = this.#nextLiving(members, family) ?? this.#nextToFail(members, family);
     if (cache === undefined) return false;
     const key = pathKey(family, cache.cachegroup);
-    const failures = isFailingOn(this.#options.self(), key) ? (this.#paths.get(key)?.failures ?? 0) : 0;
+    const failures = isFailingOn(this.#known.self, key) ? (this.#paths.get(key)?.failures ?? 0) : 0;
     this.#paths.set(key, { startedMs: nowMs, failures });
     if (isPolledLocally(cache.state) || !cache.families.includes(family)) return false;
     this.#probe(cache, family);
@@ -151,16 +118,17 @@ export class Probes {
   }
 
   /** Returns a cache that is not down yet, or else the next in turn. */
-  #lastToFail(members: readonly ObservedCache[], family: Family): ObservedCache | undefined {
+  #nextToFail(members: readonly ObservedCache[], family: Family): ObservedCache | undefined {
     const isUp = ({ addresses }: ObservedCache): boolean =>
       addresses.some((one) => one.family === family && one.decision.by?.result === 'healthy');
     const pool = members.some(isUp) ? members.filter(isUp) : members;
     return pool[this.#turn++ % pool.length];
   }
 
-  #isDue(scope: CachegroupName | null, respondedMs: number, withinMs: number): boolean {
-    const nowMs = this.#options.now();
-    const pauseMs = withinMs * this.#options.stretch();
+  /** Notes a test of the network. Returns false if a recent response or test makes it needless. */
+  #claimTest(scope: CachegroupName | null, respondedMs: number, withinMs: number): boolean {
+    const { nowMs } = this.#known;
+    const pauseMs = withinMs * this.#known.stretch;
     if (nowMs - Math.max(respondedMs, this.#testedMs.get(scope) ?? NEVER) < pauseMs) return false;
     this.#testedMs.set(scope, nowMs);
     return true;
@@ -168,32 +136,33 @@ export class Probes {
 
   /** Probes the cachegroup that has answered last, or else each one in turn. */
   #probeAny(except: CachegroupName | null): void {
-    const { self, caches, onlineCaches } = this.#options;
+    const { self, caches, config } = this.#known;
     let best: { cache: ProbeTarget; family: Family; answeredMs: number } | null = null;
     for (const [cachegroup, members] of caches.byCachegroup) {
       for (const family of cachegroup === except ? [] : (members[0]?.families ?? [])) {
-        const { answeredMs = NEVER, failingMs = null } = self().paths.get(pathKey(family, cachegroup)) ?? {};
+        const { answeredMs = NEVER, failingMs = null } = self.paths.get(pathKey(family, cachegroup)) ?? {};
         if (failingMs !== null || answeredMs <= (best?.answeredMs ?? NEVER)) continue;
-        const cache = this.#living(members, family);
+        const cache = this.#nextLiving(members, family);
         if (cache !== undefined) best = { cache, family, answeredMs };
       }
     }
     if (best !== null) this.#probe(best.cache, best.family);
     else {
       const firsts = [...caches.byCachegroup.values()].flatMap((members) => members.slice(0, 1));
-      const all = [...onlineCaches(), ...firsts].filter(({ cachegroup }) => cachegroup !== except);
+      const all = [...config.onlineCaches, ...firsts].filter(({ cachegroup }) => cachegroup !== except);
       const cache = all[this.#turn++ % all.length];
       if (cache !== undefined) for (const family of cache.families) this.#probe(cache, family);
     }
   }
 
   /** Returns the next cache of a cachegroup that no monitor fails to reach. */
-  #living(
+  #nextLiving(
     members: readonly ObservedCache[],
     family: Family,
     except?: ObservedCache,
   ): ObservedCache | undefined {
-    const key = `${family} ${members[0]?.cachegroup}`;
+    if (members[0] === undefined) return undefined;
+    const key = pathKey(family, members[0].cachegroup);
     const first = this.#nextIndexes.get(key) ?? this.#turn++;
     for (let step = 0; step < Math.min(MAX_TRIED, members.length); step++) {
       const cache = members[(first + step) % members.length];
@@ -209,21 +178,9 @@ export class Probes {
     return undefined;
   }
 
-  #probe({ name, cachegroup }: ProbeTarget, family: Family): void {
-    const { self, observers, network, now, send } = this.#options;
-    const key = pathKey(family, cachegroup);
-    const sentMs = now();
-    send({ cache: name, family, isProbe: true }, (poll) => {
-      if (poll === null || poll.response === 'unsent') return;
-      const { endMs } = poll;
-      const isUsable = poll.evaluation.kind !== 'error';
-      network.cachePolled(cachegroup, poll, isUsable, endMs, now());
-      const probed = this.#paths.get(key);
-      if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;
-      const { answeredMs = NEVER, failingMs = null } = self().paths.get(key) ?? {};
-      if (isUsable) observers.mergePath(self(), key, { answeredMs: endMs, probeMs: poll.durationMs });
-      else if (failingMs === null && answeredMs < sentMs)
-        observers.mergePath(self(), key, { failingMs: endMs });
-    });
+  #probe(cache: ProbeTarget, family: Family): void {
+    const { config, effects, nowMs: sentMs } = this.#known;
+    if (family !== config.missingFamily)
+      effects.push({ kind: 'send-probe', probe: { cache, family, sentMs } });
   }
 }

@@ -1,61 +1,45 @@
-/** Gives the verdict on a cache to `CacheStates`. */
+/** Decides whether and how `CacheStates` gets the verdict on a cache. */
 
 import type { GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
-import type { CacheStates } from '../../health/cache-states.ts';
 import { hasSameFamilies } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
+import type { ObservedCache } from './address.ts';
 import { isUnpolled } from './families.ts';
-import { cannotMeasure, isAnswer, isSlow, type Observer } from './observation.ts';
-import type { ObservedCache } from './observed-cache.ts';
+import type { Knowledge } from './knowledge.ts';
+import { cannotMeasure, isAnswer, isSlow } from './observation.ts';
 import { type AddressVerdict, cacheVerdict, unreachedVerdict } from './published-verdict.ts';
 import type { Decision } from './rule.ts';
 
-export interface PublishOptions {
-  readonly states: Pick<CacheStates, 'receive'>;
-  readonly self: () => Observer;
-  /** Returns the time in ms since the epoch. */
-  readonly wallNow: () => number;
-  /** Called when the rule changes the verdict on a cache that this monitor polls. */
-  readonly onChange: () => void;
-}
-
-/** Keeps the published verdict while polls that say more are under way. */
-export function publish(
-  { states, self, wallNow, onChange }: PublishOptions,
+/** Returns null if the published verdict stays, because polls that say more are under way. */
+export function verdictToPublish(
+  { self, nowMs, wallMs }: Knowledge,
   cache: ObservedCache,
   parts: readonly AddressVerdict[],
-  nowMs: number,
-): void {
-  const { name, state } = cache;
+): ReceivedVerdict | null {
+  const { state } = cache;
   const { latest, verdict } = cacheVerdict(parts);
   if (latest === null) {
     // The readiness gate must not wait for a cache that is out of service anyway.
-    if (state.phase !== 'unreported' || state.monitored.status === 'REPORTED') return;
-    states.receive(name, {
-      verdict: unreachedVerdict(state.monitored),
-      lastPollMs: null,
-      from: null,
-      receivedMs: wallNow(),
-    });
-    return;
+    if (state.phase !== 'unreported' || state.monitored.status === 'REPORTED') return null;
+    return { verdict: unreachedVerdict(state.monitored), lastPollMs: null, from: null, receivedMs: wallMs };
   }
-  if (isTooEarly(cache, parts, verdict)) return;
+  if (isTooEarly(cache, parts, verdict)) return null;
   const isOld = latest.address.decision.row === 'unknown';
   const { observer, lastPollMs, atMs, errorShare } = latest.by;
-  const hasChanged = states.receive(name, {
+  return {
     verdict,
     lastPollMs,
-    from: observer.group === self().group ? observer.name : observer.group,
-    receivedMs: isOld && !hasOwnVerdict(state) ? wallNow() - Math.round(nowMs - atMs) : wallNow(),
+    from: observer.group === self.group ? observer.name : observer.group,
+    receivedMs: isOld && !hasOwnVerdict(state) ? wallMs - Math.round(nowMs - atMs) : wallMs,
     errorShare: isOld ? undefined : errorShare,
     awaited: state.unproven.length === 0 ? undefined : awaitedFamilies(cache),
     replacesOwn: replacesOwn(cache, parts)
       ? { family: latest.address.family, upFrom: upFromOf(parts) }
       : undefined,
-  });
-  if (hasChanged) onChange();
+  };
 }
 
 const awaitedFamilies = ({ addresses }: ObservedCache): readonly Family[] =>
@@ -64,7 +48,6 @@ const awaitedFamilies = ({ addresses }: ObservedCache): readonly Family[] =>
 const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
   addresses.some(({ own }) => own?.result === 'failed');
 
-/** Returns true if the published verdict should stay, because polls that say more are under way. */
 function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verdict: Verdict): boolean {
   const { phase, decided, monitored } = cache.state;
   const has = (row: Decision['row']): boolean => parts.some(({ address }) => address.decision.row === row);
@@ -74,10 +57,10 @@ function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verd
     parts.some(({ address, by }) => by.result === 'healthy' && address.last === null)
   )
     return true;
-  // A firewall may keep the checks from a new address, so its owner gets the time that a move allows.
-  const isOnlyChecked = ({ address: { family, decision }, by }: AddressVerdict): boolean =>
+  // A firewall may keep the deputies from a new address, so its owner gets the time that a move allows.
+  const isFromDeputy = ({ address: { family, decision }, by }: AddressVerdict): boolean =>
     decision.row === 'no-state' && !by.isScheduled && cache.state.unproven.includes(family);
-  if (parts.some(isOnlyChecked)) return true;
+  if (parts.some(isFromDeputy)) return true;
   if (decided !== null) return has('waiting') && hasSameFamilies(decided, verdict);
   // A starting monitor prefers its own first polls to an old state.
   if (phase === 'starting' && !hasOwnFailure(cache) && (has('unknown') || has('no-state'))) return true;
@@ -90,9 +73,9 @@ function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verd
   );
 }
 
-/** Older monitors read the local verdict, so their own must never become a part of it. */
+/** Monitors that send verdicts read the local one, so theirs must never become a part of it. */
 const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): boolean =>
-  !parts.some(({ by }) => by.observer.isOlder && by.isScheduled && isAnswer(by)) &&
+  !parts.some(({ by }) => by.isVerdict && isAnswer(by)) &&
   (hasOwnFailure(cache) ||
     parts.some(
       ({ address: { own }, by, upFrom }) =>

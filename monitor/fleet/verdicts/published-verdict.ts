@@ -11,8 +11,8 @@ import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/ov
 import { fetchErrorIn } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
+import type { Address } from './address.ts';
 import { isAnswer, isServing, isSlow, type Observation } from './observation.ts';
-import type { Address } from './observed-cache.ts';
 
 /** The result for one address. */
 export interface AddressVerdict {
@@ -31,7 +31,7 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   const plain = { address, by, verdict: by.verdict, upFrom: null };
   const { monitored } = cache.state;
   // `CacheStates` derives the text of a cache that is out of service from whether it is available.
-  if (row === 'status' && !by.observer.isOlder)
+  if (row === 'status' && !by.isUndated)
     return { ...plain, verdict: { ...unreachedVerdict(monitored), isAvailable: isAnswer(by) } };
   if (row === 'status' || row === 'waiting') return plain;
   if (row !== 'down' && observations.every(isAnswer)) return row === 'other' ? withSlowPaths(plain) : plain;
@@ -53,7 +53,7 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
       },
     );
   if (!isAnswer(by)) {
-    if (by.observer.isOlder && by.isScheduled) return plain;
+    if (by.isVerdict) return plain;
     const first = failures.find((one) => one.isScheduled && isServing(one) === isServing(by)) ?? by;
     return withText(failureText(first, downFrom(failures, usesSecondOpinions)));
   }

@@ -7,17 +7,18 @@ import { parseStatusText } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import { monitoredCache } from '../../health/testing/builders.ts';
 import type { Verdict } from '../../health/verdict.ts';
-import { haveMostChecksFailed } from './deputies.ts';
+import { type Address, newAddress } from './address.ts';
+import { haveMostDeputiesFailed } from './deputies.ts';
 import { NEVER, type Observation, type Observer } from './observation.ts';
-import { Address } from './observed-cache.ts';
 import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
-import { type Decision, decide, type Facts, REPEAT_MS, TIME_TOLERANCE_MS } from './rule.ts';
-import { POLLS_TO_MEASURE_LOAD } from './timing.ts';
+import { type Decision, decide, type Facts } from './rule.ts';
+import { HOP_MS, measuringMs, REQUEST_MS } from './timing.ts';
+import { NO_CONFIG } from './verdicts-config.ts';
 
 const NOW = 100_000;
 
 const observerOf = (name: string): Observer => ({
-  ...{ group: groupName(name.slice(0, 1)), name, isOlder: false },
+  ...{ group: groupName(name.slice(0, 1)), name, sharesPaths: true },
   ...{ heardMs: NOW, respondedMs: NOW, busyMs: NEVER, isStarting: false, takesOver: false, paths: new Map() },
 });
 
@@ -57,7 +58,7 @@ const factsOf = (observations: readonly Observation[], changes: Partial<Facts>):
   isUnproven: false,
   hasAnswered: () => true,
   isOwner: ({ group }) => group === 'a',
-  isWitness: () => true,
+  normallyReaches: () => true,
   awaited: () => [a0, b0, c0],
   otherFamily: () => null,
   ...changes,
@@ -103,12 +104,12 @@ describe('an answer that is followed by bad news', () => {
   it('does not count after the wait', () => assertRow([LAST, memberFailed], OVERDUE, 'down', memberFailed));
   it('yields to an unhealthy answer after the wait, even from a monitor that is no witness', () => {
     const news = poll(a1, 'unhealthy');
-    assertRow([LAST, news], { ...OVERDUE, isWitness: () => false }, 'owner', news);
+    assertRow([LAST, news], { ...OVERDUE, normallyReaches: () => false }, 'owner', news);
   });
   it("does not count after the wait if the same monitor's next poll is late", () =>
     assertRow([{ ...LAST, sinceMs: NOW }], OVERDUE, 'unknown', LAST));
   it('counts if the news came at about the same time', () => {
-    const times = { sinceMs: LAST.atMs + TIME_TOLERANCE_MS, atMs: LAST.atMs + REPEAT_MS };
+    const times = { sinceMs: LAST.atMs + HOP_MS, atMs: LAST.atMs + REQUEST_MS };
     assertRow([LAST, { ...memberFailed, ...times }], OVERDUE, 'owner', LAST);
   });
   it('does not count if a later poll repeats that news', () => {
@@ -116,11 +117,11 @@ describe('an answer that is followed by bad news', () => {
     assertRow([LAST, repeated], OVERDUE, 'down', repeated);
   });
   it('counts if the news began before it', () =>
-    assertRow([LAST, { ...memberFailed, sinceMs: LAST.atMs - TIME_TOLERANCE_MS }], OVERDUE, 'owner', LAST));
+    assertRow([LAST, { ...memberFailed, sinceMs: LAST.atMs - HOP_MS }], OVERDUE, 'owner', LAST));
   it('counts if the news has a lower rank', () =>
     assertRow([LAST, check(b0, 'failed')], OVERDUE, 'owner', LAST));
   it('becomes a last state if the failure is not from a witness', () =>
-    assertRow([LAST, memberFailed], { ...OVERDUE, isWitness: (one) => one !== a1 }, 'unknown', LAST));
+    assertRow([LAST, memberFailed], { ...OVERDUE, normallyReaches: (one) => one !== a1 }, 'unknown', LAST));
 });
 
 describe('row "other"', () => {
@@ -147,11 +148,11 @@ describe('a cache that was overloaded when its owner last reached it', () => {
   const intervalMs = 3000;
   const after = (polls: number, last = OVERLOAD): Partial<Facts> => ({
     last,
-    overloadsSinceMs: NOW + (polls - POLLS_TO_MEASURE_LOAD) * intervalMs,
+    overloadsSinceMs: NOW + polls * intervalMs - measuringMs({ ...NO_CONFIG, intervalMs }),
   });
-  it(`stays down against a healthy check for ${POLLS_TO_MEASURE_LOAD} polls`, () => {
-    assertRow([failed, checkedUp], after(POLLS_TO_MEASURE_LOAD - 1), 'other', OVERLOAD);
-    assertRow([failed, checkedUp], after(POLLS_TO_MEASURE_LOAD), 'other', checkedUp);
+  it('stays down against a healthy check for 12 polls', () => {
+    assertRow([failed, checkedUp], after(11), 'other', OVERLOAD);
+    assertRow([failed, checkedUp], after(12), 'other', checkedUp);
   });
   it('also stays down if it broke a threshold on statistics', () => {
     const last = {
@@ -188,18 +189,19 @@ describe('row "waiting"', () => {
 });
 
 describe('row "down"', () => {
-  const answeredMs = NOW + 2 * TIME_TOLERANCE_MS;
+  const answeredMs = NOW + 2 * HOP_MS;
   const memberUp = poll(a1, 'healthy');
   it('needs a confirmed failure', () =>
     assertRow([{ ...failed, isConfirmed: false }], OVERDUE, 'unknown', LAST));
-  it('needs a witness', () => assertRow([failed], { ...OVERDUE, isWitness: () => false }, 'unknown', LAST));
+  it('needs a witness', () =>
+    assertRow([failed], { ...OVERDUE, normallyReaches: () => false }, 'unknown', LAST));
   it("accepts a witness's check", () => {
     const checked = check(b0, 'failed');
-    assertRow([failed, checked], { ...OVERDUE, isWitness: (one) => one === b0 }, 'down', checked);
+    assertRow([failed, checked], { ...OVERDUE, normallyReaches: (one) => one === b0 }, 'down', checked);
   });
   it('accepts a witness of the other IP family, if that takes the cache down', () => {
     const beside = (...observations: Observation[]): Partial<Facts> => ({
-      ...{ ...OVERDUE, isWitness: () => false },
+      ...{ ...OVERDUE, normallyReaches: () => false },
       otherFamily: () => factsOf(observations, OVERDUE),
     });
     assertRow([failed], beside(failed), 'down', failed);
@@ -220,7 +222,7 @@ describe('row "down"', () => {
 });
 
 describe('rows "unknown" and "no-state"', () => {
-  const stranger = { ...OVERDUE, last: null, isWitness: () => false };
+  const stranger = { ...OVERDUE, last: null, normallyReaches: () => false };
   it('keep the last state without observations', () => assertRow([], {}, 'unknown', LAST));
   it('have no verdict without a last state', () => assertRow([], { last: null }, 'no-state', null));
   it('take any confirmed failure without a last state', () =>
@@ -247,11 +249,13 @@ function published(
     ...{ name: monitored.name, cachegroup: cachegroupName('lima'), state: { monitored } as CacheState },
     ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0 },
   };
-  const address = new Address(cache, family, NOW);
-  address.observations = observations;
-  address.own = observations.find(({ observer }) => observer === self) ?? null;
-  address.decision = decide(facts);
-  address.lostPaths = observations.filter(({ result, isScheduled }) => result === 'failed' && isScheduled);
+  const address = newAddress(cache, family, NOW);
+  Object.assign(address, {
+    observations,
+    own: observations.find(({ observer }) => observer === self) ?? null,
+    decision: decide(facts),
+    lostPaths: observations.filter(({ result, isScheduled }) => result === 'failed' && isScheduled),
+  });
   return addressVerdict(address, facts.usesSecondOpinions);
 }
 
@@ -301,7 +305,7 @@ describe('the published status', () => {
     ],
     [
       'a last state',
-      published([cFailed, bFailed], { ...OVERDUE, isWitness: () => false }),
+      published([cFailed, bFailed], { ...OVERDUE, normallyReaches: () => false }),
       true,
       'REPORTED - available; last known state, the cache does not answer b, c',
     ],
@@ -346,10 +350,10 @@ describe('the wait for checks over the second IP family', () => {
       ...{ name: state.monitored.name, cachegroup: cachegroupName('a1'), state, addresses },
       ...{ timeoutMs: 2000, families: [], index: 0 },
     };
-    const [ipv4, ipv6] = [new Address(cache, 'ipv4', 0), new Address(cache, 'ipv6', 0)];
+    const [ipv4, ipv6] = [newAddress(cache, 'ipv4', 0), newAddress(cache, 'ipv6', 0)];
     addresses.push(ipv4, ipv6);
     ipv4.startDoubt(3000, NOW);
-    ipv4.needsChecks = true;
+    ipv4.setPollersFail(true, NOW);
     ipv6.add(answer, a0.group, answer.atMs);
     ipv6.startDoubt(3000, NOW + 2000);
     return ipv6.deadlineMs - NOW;
@@ -358,16 +362,16 @@ describe('the wait for checks over the second IP family', () => {
   it('ends with that of the first, if the cache has been silent since that began', () =>
     assert.equal(deadlineAfter(LAST), 3000));
 
-  for (const isOlder of [false, true]) {
-    it(`is a whole one after an answer to ${isOlder ? 'an older' : 'a current'} monitor`, () =>
-      assert.equal(deadlineAfter(check({ ...b0, isOlder }, 'healthy', { atMs: NOW + 300 })), 5000));
+  for (const isUndated of [false, true]) {
+    it(`is a whole one after ${isUndated ? 'an undated' : 'a dated'} answer`, () =>
+      assert.equal(deadlineAfter(check(b0, 'healthy', { isUndated, atMs: NOW + 300 })), 5000));
   }
 });
 
 describe('the last deputy gets no extra time', () => {
   const [owners, b1] = [[poll(a0, 'failed'), poll(a1, 'failed')], observerOf('b-1')];
   const isLast = (...others: Observation[]) =>
-    haveMostChecksFailed({ observations: [...owners, ...others], path: '', answeredMs: NEVER });
+    haveMostDeputiesFailed({ observations: [...owners, ...others], path: '', answeredMs: NEVER });
 
   it('after two failed checks', () => {
     assert.equal(isLast(check(b0, 'failed')), false);
@@ -384,6 +388,6 @@ describe('the last deputy gets no extra time', () => {
       [poll(b0, 'failed'), ...owners],
       [...owners, poll(b0, 'failed')],
     ])
-      assert.equal(haveMostChecksFailed({ observations, path: '', answeredMs: NEVER }), false);
+      assert.equal(haveMostDeputiesFailed({ observations, path: '', answeredMs: NEVER }), false);
   });
 });

@@ -16,6 +16,7 @@ import {
   type Observation,
   type Observer,
 } from './observation.ts';
+import { HOP_MS, REQUEST_MS } from './timing.ts';
 
 /** Everything that the verdict on one cache over one IP family depends on. */
 export interface Facts {
@@ -42,7 +43,7 @@ export interface Facts {
   hasAnswered(group: GroupName): boolean;
   isOwner(observer: Observer): boolean;
   /** Returns true if a monitor can be expected to reach the cachegroup. */
-  isWitness(observer: Observer): boolean;
+  normallyReaches(observer: Observer): boolean;
   /** Returns the monitors that may still get an answer: its pollers, its deputies, and those that probe its cachegroup. */
   awaited(): readonly Observer[];
   /** Returns the facts of the cache's other IP family, or null if it has none. */
@@ -55,9 +56,9 @@ export interface Decision {
    * - `status`: the newest snapshot gives the cache a status other than REPORTED.
    * - `owner`, `other`: a monitor of the owning group has an answer, or else any monitor. A finding stays if
    *   that answer cannot measure it.
-   * - `waiting`: a poll has failed or was slow, and other monitors are still checking, so the last state stays.
-   * - `down`: a witness has failed while its network worked, and no monitor has had an answer since. Or the
-   *   whole cachegroup is dead.
+   * - `waiting`: a poll has failed or was slow, and other monitors are still polling, so the last state stays.
+   * - `down`: a monitor that normally reaches the cachegroup has failed while its network worked, and none has had
+   *   an answer since. Or the whole cachegroup is dead.
    * - `unknown`: the last state stays, although no monitor can confirm it.
    * - `no-state`: there is no last state, so any confirmed failure takes the cache down.
    */
@@ -90,10 +91,10 @@ function firstRule(facts: Facts): Decision {
 
   if (answer !== null) return byAnswer(answer, facts);
   const hasFailure = observations.some((one) => !isAnswer(one));
-  // The news of an older owner is late already, so it counts until a check refutes it.
+  // An owner's undated failure is late already, so it counts until a check refutes it.
   const isLate =
-    counted?.observer.isOlder === true &&
-    !observations.some((one) => rankOf(one, facts) === OWNER && !one.observer.isOlder);
+    counted?.isUndated === true &&
+    !observations.some((one) => rankOf(one, facts) === OWNER && !one.isUndated);
   if (hasFailure && usesSecondOpinions && !isLate && !isOverdue && !haveAllFailed(facts))
     return { row: 'waiting', by: last };
   const failure = counted ?? failureOverBoth(failures, facts) ?? facts.cachegroupFailure;
@@ -128,10 +129,10 @@ const hasWaited = ({ isOverdue, cachegroupFailure }: Facts): boolean =>
 export const isConclusive = (one: Observation, { usesSecondOpinions }: Facts): boolean =>
   isAnswer(one) && !(usesSecondOpinions && isSlow(one));
 
-const [OWNER, OTHER_POLLER, CHECKER] = [0, 1, 2];
+const [OWNER, OTHER_POLLER, DEPUTY] = [0, 1, 2];
 
 const rankOf = ({ isScheduled, observer }: Observation, facts: Facts): number =>
-  !isScheduled ? CHECKER : facts.isOwner(observer) ? OWNER : OTHER_POLLER;
+  !isScheduled ? DEPUTY : facts.isOwner(observer) ? OWNER : OTHER_POLLER;
 
 const levelOf = ({ result, verdict }: Observation): Level =>
   result === 'healthy' ? PASSED : isOverload(verdict.cause) ? OVERLOADED : FAILED;
@@ -141,10 +142,10 @@ function bestAnswer(facts: Facts): Observation | null {
   const { observations, protocol, usesSecondOpinions } = facts;
   const isOverdue = hasWaited(facts);
   const sign = protocol === 'optimistic' ? 1 : -1;
-  const ignoresChecks = !usesSecondOpinions && observations.some(isReliablePoll);
+  const ignoresDeputies = !usesSecondOpinions && observations.some(isReliablePoll);
   let best: Observation | null = null;
   for (const one of observations) {
-    if (!isAnswer(one) || (ignoresChecks && !one.isScheduled)) continue;
+    if (!isAnswer(one) || (ignoresDeputies && !one.isScheduled)) continue;
     if (isOverdue && isOvertaken(one, facts)) continue;
     const lead =
       best === null
@@ -153,18 +154,12 @@ function bestAnswer(facts: Facts): Observation | null {
           rankOf(best, facts) - rankOf(one, facts) ||
           sign * (levelOf(one) - levelOf(best)) ||
           (best.lacks?.length ?? 0) - (one.lacks?.length ?? 0) ||
-          Number(best.observer.isOlder) - Number(one.observer.isOlder) ||
+          Number(best.isUndated === true) - Number(one.isUndated === true) ||
           one.atMs - best.atMs;
     if (lead > 0) best = one;
   }
   return best;
 }
-
-/** Times from different monitors may be off by the delay between them. */
-export const TIME_TOLERANCE_MS = 500;
-
-/** Bad news that began at about the time of an answer overtakes it only if a poll repeats it this much later. */
-export const REPEAT_MS = 2000;
 
 /** Returns true if a monitor of the same or a better rank has had bad news since this answer. */
 export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
@@ -173,11 +168,12 @@ export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
     if (sinceMs === null || rankOf(news, facts) > rankOf(answer, facts)) return false;
     if (news === answer) return sinceMs > atMs;
     if (!news.isScheduled && !isAnswer(news) && !isAdmitted(news, facts)) return false;
-    const isRepeated = atMs > answer.atMs + REPEAT_MS;
-    return sinceMs > answer.atMs + (isRepeated ? -TIME_TOLERANCE_MS : TIME_TOLERANCE_MS);
+    // Bad news that began at about the time of the answer overtakes it only if a later poll repeats it.
+    const isRepeated = atMs > answer.atMs + REQUEST_MS;
+    return sinceMs > answer.atMs + (isRepeated ? -HOP_MS : HOP_MS);
   });
 
-/** Returns the failure of the witness that takes the cache down over the other IP family. */
+/** Returns the failure of the monitor that takes the cache down over the other IP family. */
 function failureOverBoth(failures: readonly Observation[], facts: Facts): Observation | undefined {
   const other = failures.length === 0 ? null : facts.otherFamily();
   if (other === null) return undefined;
@@ -185,16 +181,17 @@ function failureOverBoth(failures: readonly Observation[], facts: Facts): Observ
   return row === 'down' ? failures.find(({ observer }) => observer === by?.observer) : undefined;
 }
 
-/** Returns true if a failure comes from a witness, and no monitor has reached the cache since it began. */
+/** Returns true if no firewall explains a failure, and no monitor has reached the cache since it began. */
 function counts(failure: Observation, facts: Facts): boolean {
   const { sinceMs, atMs } = failure;
-  const isRefuted = facts.usesSecondOpinions && facts.answeredMs > (sinceMs ?? atMs) + 2 * TIME_TOLERANCE_MS;
+  const isRefuted = facts.usesSecondOpinions && facts.answeredMs > (sinceMs ?? atMs) + 2 * HOP_MS;
   return isAdmitted(failure, facts) && !isRefuted;
 }
 
 /** Returns false if a firewall explains a failure. Each cache has its own access list, whatever its neighbours do. */
 const isAdmitted = ({ observer, verdict }: Observation, facts: Facts): boolean =>
-  facts.isWitness(observer) && (!findingsOf(verdict.cause).isDenied || facts.hasAnswered(observer.group));
+  facts.normallyReaches(observer) &&
+  (!findingsOf(verdict.cause).isDenied || facts.hasAnswered(observer.group));
 
 /** Returns true if every monitor that is awaited has failed since the last answer. */
 function haveAllFailed({ observations, answeredMs, awaited }: Facts): boolean {

@@ -1,11 +1,8 @@
 import { NEVER, type Observer } from './observation.ts';
 import type { Observers } from './observers.ts';
-import { missedReportsMs, type VerdictRules } from './timing.ts';
+import { missedMemberMs, missedReportsMs, type VerdictRules } from './timing.ts';
 
-/** The news of a single member may take three hops, where that of its group takes two. */
-const MEMBER_FACTOR = 1.6;
-
-/** Finds the monitors whose reports have stopped. Their polls no longer count, so others check their caches. */
+/** Finds the monitors whose reports have stopped. Their polls no longer count, so deputies poll their caches. */
 export class Silence {
   /** The time without news after which a group is silent. */
   limitMs = 0;
@@ -26,7 +23,7 @@ export class Silence {
     this.limitMs = missedReportsMs(rules, roundTripMs, stretch);
     if (nowMs - this.#tickedMs > (this.limitMs - rules.peerIntervalMs) / 2) this.awakeMs = nowMs;
     this.#tickedMs = nowMs;
-    const [groupMs, monitorMs] = [nowMs - this.limitMs, nowMs - MEMBER_FACTOR * this.limitMs];
+    const [groupMs, monitorMs] = [nowMs - this.limitMs, nowMs - missedMemberMs(this.limitMs)];
     if (groupMs >= this.awakeMs) this.#since = { groupMs, monitorMs };
     const before = this.#silent;
     const silent = this.#observers.heardSince(NEVER).filter((one) => this.has(one));

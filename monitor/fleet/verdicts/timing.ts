@@ -1,6 +1,7 @@
+/** All durations that verdicts depend on: first the fixed ones, then those that follow from the settings. */
+
 import type { HealthProtocol } from '../../config/settings.ts';
 import { MAX_FAR_TIMEOUTS } from '../../poll/poll-targets.ts';
-import { TIME_TOLERANCE_MS } from './rule.ts';
 
 /** The settings and intervals that verdicts between groups depend on. */
 export interface VerdictRules {
@@ -16,18 +17,75 @@ export interface VerdictRules {
 export const usesSecondOpinions = ({ protocol, secondOpinionMs }: VerdictRules): boolean =>
   protocol === 'optimistic' && secondOpinionMs > 0;
 
+/** The state machine gets a tick this often. */
+export const TICK_MS = 100;
+
+/** Probes, expiry and prolonged waits need no finer steps. */
+export const SLOW_TICK_MS = 500;
+
+/** A group that has never responded faster than this is in another data centre. */
+export const FAR_MS = 50;
+
+/** Round trips and ages that differ by less are equal. An unknown round trip counts as this long. */
+export const JITTER_MS = 100;
+
+/** News normally reaches the next monitor within this time, so the times of two monitors may be off by as much. */
+export const HOP_MS = 500;
+
+/** A request to a monitor or a cache may take this long, however short the intervals are. */
+export const REQUEST_MS = 2000;
+
+/** No delay explains a larger difference between two times. It means another event, a pause or a restart. */
+export const MAX_DELAY_MS = 5000;
+
+/** Firewalls change rarely, so a calm path is probed and reported only this often. */
+export const PROBE_INTERVAL_MS = 30_000;
+
+/** A verdict waits at most this long for deputies that are busy. */
+export const MAX_WAIT_MS = 30_000;
+
+/** A monitor is forgotten after this time without news. Until then it gets its paths back if it restarts. */
+export const FORGET_MS = 600_000;
+
+type PeerInterval = Pick<VerdictRules, 'peerIntervalMs'>;
+
+/** News or a request arrives within this time, even if one is lost or goes through a relay. */
+export const twoReportsMs = ({ peerIntervalMs }: PeerInterval): number => 2 * peerIntervalMs;
+
+/** The longest way of news: to another member, to a relay, and from there. */
+export const threeReportsMs = ({ peerIntervalMs }: PeerInterval): number => 3 * peerIntervalMs;
+
+/** News is current for this long. Older changes have expired, or are in the whole reports. */
+export const newsMs = ({ peerIntervalMs }: PeerInterval): number => 4 * peerIntervalMs;
+
+/** What a site has said stays in force for this long, which allows for a third site in between. */
+export const siteNewsMs = ({ peerIntervalMs }: PeerInterval): number => 5 * peerIntervalMs;
+
+/** The lost paths of a silent group are shown for this long, so that a short silence does not hide them. */
+export const shownPathsMs = ({ peerIntervalMs }: PeerInterval): number => 10 * peerIntervalMs;
+
+/** Returns the time after which this many reports are late. Each gets a quarter of an interval extra. */
+export const lateReportsMs = ({ peerIntervalMs }: PeerInterval, reports: number): number =>
+  1.25 * reports * peerIntervalMs;
+
+/** Returns the time in which a monitor polls a cache once over each IP family. */
+export const roundMs = ({ intervalMs }: VerdictRules, families: number): number => families * intervalMs;
+
 /**
- * Returns the age at which an observation expires. It must outlast a poll over each family, and three hops: to
- * another member, to a third group, and from there.
+ * Returns the age at which an observation expires. It must outlast the next poll and the way of its news.
  *
  * @param stretch as in `EventLoopStalls`. A monitor that reads its news late must not take it for missing.
  */
 export const freshMs = (rules: VerdictRules, families: number, timeoutMs: number, stretch: number): number =>
-  families * rules.intervalMs + timeoutMs + 3 * rules.peerIntervalMs * stretch;
+  roundMs(rules, families) + timeoutMs + threeReportsMs(rules) * stretch;
 
-/** A monitor is cut off if no cache responds for longer than this. */
+/** A monitor is cut off if no cache responds for longer than this: two polls, and a report of them. */
 export const maxSilenceMs = (rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'>): number =>
   2 * rules.intervalMs + rules.peerIntervalMs;
+
+/** After an outage, a monitor needs this long to ask all its caches and all groups again. */
+export const catchUpMs = ({ intervalMs, peerIntervalMs }: VerdictRules): number =>
+  intervalMs + Math.min(peerIntervalMs, intervalMs);
 
 /** News of a failure travels to a checker and its answer travels back, each perhaps through a third group. */
 const ROUND_TRIPS = 3;
@@ -49,24 +107,16 @@ export const waitMs = (
   ROUND_TRIPS * roundTripMs +
   Math.min(probeMs, MAX_FAR_TIMEOUTS * timeoutMs);
 
-/** A verdict waits at most this long for deputies that are busy. */
-export const MAX_WAIT_MS = 30_000;
-
-/** Changes are sent for this long. Older ones have expired, or are in the whole reports. */
-export const newsMs = ({ peerIntervalMs }: VerdictRules): number => 4 * peerIntervalMs;
-
-/** A request may take this long, however short the peer interval is. */
-const MIN_DELAY_MS = 2000;
-
 /** Returns the time in which a group misses two reports, which may come through a third group. */
 export const missedReportsMs = (
   { peerIntervalMs }: VerdictRules,
   roundTripMs: number,
   stretch: number,
 ): number =>
-  peerIntervalMs +
-  Math.max(peerIntervalMs, stretch * MIN_DELAY_MS) +
-  Math.max(2 * roundTripMs, TIME_TOLERANCE_MS);
+  peerIntervalMs + Math.max(peerIntervalMs, stretch * REQUEST_MS) + Math.max(2 * roundTripMs, HOP_MS);
+
+/** The news of a single member may take three hops, where that of its group takes two. */
+export const missedMemberMs = (missedGroupMs: number): number => 1.6 * missedGroupMs;
 
 /** Returns how long a cache may go without its first report before others check it. */
 export function firstReportMs({ groupFailoverMs, peerIntervalMs }: VerdictRules, stretch: number): number {
@@ -74,8 +124,8 @@ export function firstReportMs({ groupFailoverMs, peerIntervalMs }: VerdictRules,
   return Math.min(groupFailoverMs, 2 * peerIntervalMs) + groupFailoverMs * (stretch - 1);
 }
 
-/** A checker needs this many polls to measure a cache's load as well as its owner did. */
-export const POLLS_TO_MEASURE_LOAD = 12;
+/** A deputy needs twelve polls to measure a cache's load as well as its owner did. */
+export const measuringMs = ({ intervalMs }: VerdictRules): number => 12 * intervalMs;
 
 /** A response to a poll that began this shortly before a cache fell silent still shows that the network works. */
 export const networkToleranceMs = (timeoutMs: number): number => timeoutMs / 8;

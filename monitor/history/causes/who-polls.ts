@@ -2,6 +2,7 @@ import type { CachegroupName, GroupName } from '../../../common/ids.ts';
 import { siteOfGroup } from '../../fleet/links/site-names.ts';
 import type { OwnershipConfig } from '../../fleet/ownership/cache-ownership.ts';
 import type { Responsibility, Takeover } from '../../fleet/ownership/responsibility.ts';
+import { takeoverText } from '../../fleet/ownership/responsibility.ts';
 import { OWN_SITE } from '../../fleet/reports/other-sites.ts';
 import type { Polling } from './moves.ts';
 import { someNames } from './texts.ts';
@@ -68,10 +69,4 @@ export function whoPolls(input: WhoPollsInput, before: ReadonlyMap<string, Polli
     if (polling !== undefined) pollings.set(cachegroup, polling);
   }
   return pollings;
-}
-
-/** Returns the cause of a takeover, for the timeline and the log. */
-export function takeoverText({ cause }: Takeover, owner: string): string {
-  if (cause === 'split') return `${owner} splits the CDN differently`;
-  return cause === 'unreachable' ? `${owner} cannot reach some of its caches` : `no report from ${owner}`;
 }

@@ -3,8 +3,8 @@ import type { FeedEvent } from '../../../common/snapshot/feed/feed.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { DistributedMode } from '../../fleet/distributed-mode.ts';
 import type { OwnershipConfig } from '../../fleet/ownership/cache-ownership.ts';
+import type { Plan } from '../../fleet/plans/plan.ts';
 import type { Report, ReportCauses, ReportRequest } from '../../fleet/reports/report-format.ts';
-import type { Plan } from '../../plan.ts';
 import { type MonitorRun, MonitorStarts } from '../causes/monitor-starts.ts';
 import { movesBetween, type Polling } from '../causes/moves.ts';
 import { SnapshotCauses } from '../causes/snapshot-causes.ts';
@@ -18,7 +18,10 @@ export interface CauseRecorderOptions {
   readonly own: MonitorRun;
   readonly add: (change: NewChange) => void;
   /** Null in legacy mode. */
-  readonly distributed: Pick<DistributedMode, 'ownership' | 'verdicts' | 'hasAskedGroups'> | null;
+  readonly distributed: Pick<
+    DistributedMode,
+    'ownership' | 'reports' | 'silenceMs' | 'hasAskedGroups'
+  > | null;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -36,7 +39,7 @@ export class CauseRecorder implements ReportCauses {
     const add = (change: NewChange): void => this.#guarded(() => options.add(change));
     this.starts = new MonitorStarts(options.own, add);
     this.#snapshots = new SnapshotCauses(add);
-    options.distributed?.verdicts.reports.shareCauses(this);
+    options.distributed?.reports.shareCauses(this);
   }
 
   feedEvent(event: FeedEvent): void {
@@ -47,7 +50,7 @@ export class CauseRecorder implements ReportCauses {
   applying({ snapshot, caches, peers, groups }: Plan, nowMs: number): void {
     // A developer's monitor has a made-up assignment.
     this.#config = groups === null || groups.ownership.onlyCaches ? null : groups.ownership;
-    const newer = this.#options.distributed?.verdicts.statuses.origin ?? null;
+    const newer = this.#options.distributed?.reports.statuses.origin ?? null;
     const isAlone =
       peers.targets.length === 0 && !groups?.otherGroups.some(({ members }) => members.length > 0);
     this.#guarded(() =>
@@ -71,10 +74,7 @@ export class CauseRecorder implements ReportCauses {
         cachegroups: new Set(config.monitoredCaches.map(({ server }) => server.cachegroup)),
         takeovers: distributed.ownership.takeovers.current,
       };
-      this.#pollings = whoPolls(
-        { ...input, silenceMs: (group) => distributed.verdicts.silenceMs(group) },
-        before,
-      );
+      this.#pollings = whoPolls({ ...input, silenceMs: (group) => distributed.silenceMs(group) }, before);
       // Until then, a newer assignment only corrects the state found at the start.
       if (distributed.hasAskedGroups)
         for (const move of movesBetween(before, this.#pollings, nowMs)) add(move);
@@ -98,7 +98,7 @@ export class CauseRecorder implements ReportCauses {
   ): void {
     this.#guarded(() => {
       this.starts.receive(starts, timeMs, timeMs - tookMs);
-      const knownDate = this.#options.distributed?.verdicts.statuses.date ?? 0;
+      const knownDate = this.#options.distributed?.reports.statuses.date ?? 0;
       if (snapshot !== undefined && snapshot.date > knownDate && !isAhead(snapshot.date, timeMs))
         this.#snapshots.reported(snapshotEntry, snapshot.date * 1000, group, timeMs);
     });

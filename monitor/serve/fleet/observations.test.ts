@@ -30,20 +30,19 @@ describe('/api/observations', () => {
   }
 
   it('compresses only large reports', () => {
-    const report = verdictsOf('apac').verdicts.reports.report(readReportRequest());
+    const report = verdictsOf('apac').reports.answer(readReportRequest());
     const isPlain = (cdn: string) =>
       observationsReply(parseQuery(''), { report: () => report && { ...report, cdn } }).isPlain === true;
     assert.deepEqual([isPlain('cdn'), isPlain('cdn'.repeat(3000))], [true, false]);
   });
 
   it('answers with the report for the request', (t) => {
-    const { verdicts } = verdictsOf('apac');
-    const report = t.mock.method(verdicts.reports, 'report');
+    const { reports } = verdictsOf('apac');
+    const report = t.mock.method(reports, 'answer');
     const request = { ...readReportRequest(), group: 'emea', monitor: 'a&b+c', relay: ['amer'] };
-    const { status, body } = observationsReply(
-      parseQuery(reportPath(request).split('?')[1] ?? ''),
-      verdicts.reports,
-    );
+    const { status, body } = observationsReply(parseQuery(reportPath(request).split('?')[1] ?? ''), {
+      report: (one) => reports.answer(one),
+    });
     assert.equal(status, 200);
     assert.deepEqual(report.mock.calls[0]?.arguments, [request]);
     assert.deepEqual(

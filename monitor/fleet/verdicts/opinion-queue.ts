@@ -1,33 +1,26 @@
 import { getOrCreate } from '../../../common/maps.ts';
+import type { Address } from './address.ts';
 import { NEVER } from './observation.ts';
-import type { Address } from './observed-cache.ts';
+import type { Records } from './records.ts';
 
 /** An address that should be polled outside the schedule. */
-export interface WantedCheck {
+export interface WantedOpinion {
   readonly address: Address;
   /** A check that began before this time is too old. */
   readonly sinceMs: number;
-  /** True if it is also checked once per interval. */
+  /** True if it is also polled once per interval. */
   readonly isRepeated: boolean;
   /** True if the check will probably fail, so that others come first. */
   readonly isFutile?: boolean;
 }
 
-export interface ChecksOptions {
-  /** Half of them are kept for new doubts, because checks of dead caches take their whole timeout. */
-  readonly maxRunning: () => number;
-  /** Starts a check, and calls `done` when it has ended. */
-  readonly start: (address: Address, done: () => void) => void;
-}
-
 /** Schedules the checks by one monitor or group, within a limit on how many run at a time. */
-export class Checks {
-  readonly #options: ChecksOptions;
+export class OpinionQueue {
   readonly #startedMs = new WeakMap<Address, number>();
   readonly #running = new Set<Address>();
 
-  constructor(options: ChecksOptions) {
-    this.#options = options;
+  end(address: Address): void {
+    this.#running.delete(address);
   }
 
   /** Makes the next check of an address urgent. */
@@ -38,31 +31,36 @@ export class Checks {
   /**
    * Starts the checks that are due: first those for new doubts, then the oldest.
    *
+   * @param maxRunning half of them are kept for new doubts, because polls of dead caches take their whole timeout
+   * @param start must lead to a call of `end`
    * @returns true if the check for a new doubt has to wait
    */
-  run(wanted: Iterable<WantedCheck>, intervalMs: number, nowMs: number): boolean {
-    const maxRunning = this.#options.maxRunning();
+  run(
+    wanted: Iterable<WantedOpinion>,
+    maxRunning: number,
+    { config, nowMs }: Pick<Records, 'config' | 'nowMs'>,
+    start: (address: Address) => void,
+  ): boolean {
     const [urgent, later]: [Address[], Address[]] = [[], []];
     const startedMs = (address: Address): number => this.#startedMs.get(address) ?? NEVER;
     for (const { address, sinceMs, isRepeated, isFutile } of wanted) {
       if (this.#running.has(address)) continue;
       if (startedMs(address) < sinceMs) (isFutile ? later : urgent).push(address);
-      else if (isRepeated && nowMs - startedMs(address) >= intervalMs) later.push(address);
+      else if (isRepeated && nowMs - startedMs(address) >= config.intervalMs) later.push(address);
     }
+    const startOnce = (address: Address): void => {
+      if (this.#running.has(address)) return;
+      this.#running.add(address);
+      this.#startedMs.set(address, nowMs);
+      start(address);
+    };
     const room = Math.max(0, maxRunning - this.#running.size);
-    for (const address of interleaved(urgent, room)) this.#start(address, nowMs);
+    for (const address of interleaved(urgent, room)) startOnce(address);
     for (const address of later.sort((a, b) => startedMs(a) - startedMs(b) || 0)) {
       if (this.#running.size >= maxRunning / 2) break;
-      this.#start(address, nowMs);
+      startOnce(address);
     }
     return urgent.length > room;
-  }
-
-  #start(address: Address, nowMs: number): void {
-    if (this.#running.has(address)) return;
-    this.#running.add(address);
-    this.#startedMs.set(address, nowMs);
-    this.#options.start(address, () => this.#running.delete(address));
   }
 }
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Address, type ObservedCache } from './observed-cache.ts';
+import { newAddress, type ObservedCache } from './address.ts';
 
 it('a wait that a shortage of CPU has prolonged is reviewed less and less often, and at its end', () => {
-  const address = new Address({ cachegroup: 'a1', state: {} } as ObservedCache, 'ipv4', 0);
+  const address = newAddress({ cachegroup: 'a1', state: {} } as ObservedCache, 'ipv4', 0);
   const reviews = [0];
   for (let nowMs = 0; nowMs < 30_000; nowMs = address.reviewMs) {
-    address.reviewMs = Number.POSITIVE_INFINITY;
+    address.expire(() => true);
     address.reviewAt(6000, 30_000, nowMs);
     reviews.push(address.reviewMs);
   }

@@ -4,12 +4,22 @@ import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { levelOver } from '../../health/overload.ts';
-import { sameVerdict } from '../../health/verdict.ts';
+import type { AddressPhase } from './address-phase.ts';
+import { phaseAfter } from './address-phase.ts';
 import type { Observer } from './observation.ts';
-import { cannotMeasure, isAnswer, isServing, isSlow, NEVER, type Observation } from './observation.ts';
-import { pathKey } from './observers.ts';
+import {
+  cannotMeasure,
+  differs,
+  isAnswer,
+  isNewer,
+  isRoutine,
+  NEVER,
+  type Observation,
+} from './observation.ts';
+import { isFailingOn, pathKey } from './observers.ts';
 import type { Decision } from './rule.ts';
-import { TIME_TOLERANCE_MS } from './rule.ts';
+import type { VerdictRules } from './timing.ts';
+import { HOP_MS, MAX_DELAY_MS, REQUEST_MS, roundMs } from './timing.ts';
 
 /** How this monitor would poll a cache. */
 export interface CachePolling {
@@ -31,51 +41,48 @@ const NONE: readonly Observation[] = [];
 
 const NO_STATE: Decision = { row: 'no-state', by: null };
 
-/** After a restart a monitor's sequence may be lower. An observation that is this much newer wins anyway. */
-const CLEARLY_NEWER_MS = 5000;
+/** One cache over one IP family, with all that is known about it. Only its own methods change it. */
+export type Address = Readonly<TrackedAddress>;
 
-/** A shortage of CPU may end at any time, so a wait that it has prolonged is reviewed, at first after this long. */
-const PROLONGED_REVIEW_MS = 2000;
+export const newAddress = (cache: ObservedCache, family: Family, nowMs: number): Address =>
+  new TrackedAddress(cache, family, nowMs);
 
-/** One cache over one IP family, with all that is known about it. The rule decides on each address alone. */
-export class Address {
+class TrackedAddress {
   cache: ObservedCache;
   readonly family: Family;
-  observations: readonly Observation[] = [];
-  decision = NO_STATE;
-  /** The observation behind the last state. It stays when it expires. */
-  last: Observation | null = null;
-  /** The time of the last answer that any monitor got, except for older monitors, which repeat old verdicts. */
-  answeredMs = NEVER;
-  /** The groups that it has ever answered. */
-  answeredGroups: readonly GroupName[] = [];
-  /** The start of the wait for other monitors' polls, or null if nothing is in doubt. */
+  /** The key of its cachegroup in `Observer.paths`. */
+  path: string;
+
+  phase: AddressPhase = 'settled';
+  /** In `disputed` and `suspect`, the start and the end of the wait for other monitors' polls. */
   doubtMs: number | null = null;
-  /** The end of that wait. */
   deadlineMs = NEVER;
-  /** True if the monitors that should poll it fail or are silent, so that others check it. */
-  needsChecks = false;
-  /** The time at which the checks became necessary. */
-  checksSinceMs = NEVER;
-  /** The time of the latest check by any monitor, or the last time at which probes stood in for checks. */
-  checkedMs = NEVER;
-  /** The time since which a first report under its current status is expected, and whether one has arrived. */
-  expectedMs: number;
-  wasReported = false;
+  /** In `suspect` and `covered`, the time since which deputies are needed. */
+  deputiesSinceMs = NEVER;
+  /** The time since which a first report under its current status is expected, or null once one has arrived. */
+  expectedMs: number | null;
   /** The time at which the rule must be applied again, even without news. */
   reviewMs = NEVER;
+
+  observations: readonly Observation[] = [];
+  /** This monitor's own latest observation, which may have expired. */
+  own: Observation | null = null;
+  /** The time of the last answer that any monitor got, unless it is undated. */
+  answeredMs = NEVER;
+  /** The time of the latest check by any monitor, or the last time at which probes replaced them. */
+  opinionMs = NEVER;
   /** The time of the last change in `observations`. */
   changedMs = NEVER;
   /** The same without a monitor's first routine poll, whose exact time does not matter. */
   eventMs = NEVER;
-  /** This monitor's own latest observation, which may have expired. */
-  own: Observation | null = null;
-  /** True once a scheduled poll of this process has had an answer in time. */
-  isReached = false;
-  /** The key of its cachegroup in `Observer.paths`. */
-  path: string;
+
+  decision = NO_STATE;
+  /** The observation behind the last state. It stays when it expires. */
+  last: Observation | null = null;
   /** The failures of pollers that have failed before and after another monitor's answer. Normally empty. */
   lostPaths: readonly Observation[] = NONE;
+
+  #answeredGroups: readonly GroupName[] = [];
   /** The first answer to another monitor during each poller's failures. */
   #refutedMs: Map<Observer, number> | null = null;
   /** No observation up to this time may become the last state. */
@@ -104,10 +111,7 @@ export class Address {
       this.path = pathKey(this.family, cache.cachegroup);
       this.endLastState(nowMs);
     }
-    if (monitored.status !== this.#monitored.status) {
-      this.wasReported = false;
-      this.expectedMs = nowMs;
-    }
+    if (monitored.status !== this.#monitored.status) this.expectedMs = nowMs;
     this.cache = cache;
     this.#monitored = monitored;
     this.reviewMs = NEVER;
@@ -118,9 +122,43 @@ export class Address {
     this.decision = NO_STATE;
     this.last = null;
     this.lostPaths = NONE;
-    this.needsChecks = false;
-    this.wasReported = true;
+    this.phase = 'settled';
+    this.markReported();
     this.endDoubt();
+  }
+
+  markReported(): void {
+    this.expectedMs = null;
+  }
+
+  setOwn(own: Observation): void {
+    this.own = own;
+  }
+
+  /** Drops the observations that have expired. This begins a review, which then sets the time of the next one. */
+  expire(isFresh: (one: Observation) => boolean): void {
+    if (!this.observations.every(isFresh)) this.observations = this.observations.filter(isFresh);
+    this.reviewMs = Number.POSITIVE_INFINITY;
+  }
+
+  setDecision(decision: Decision, self: Observer, rules: VerdictRules, nowMs: number): void {
+    this.decision = decision;
+    if (this.isDownFor(self)) this.opinionMs = nowMs;
+    this.#findLostPaths(rules);
+  }
+
+  /** Returns true if a poller has taken the cache down, and a monitor could add nothing to its failing probes. */
+  isDownFor(monitor: Observer): boolean {
+    const { row, by } = this.decision;
+    return row === 'down' && by?.isScheduled === true && isFailingOn(monitor, this.path);
+  }
+
+  /** Returns true if the cache has ever answered a group. */
+  hasAnswered(group: GroupName): boolean {
+    const { last } = this;
+    return (
+      this.#answeredGroups.includes(group) || (last?.result === 'healthy' && last.observer.group === group)
+    );
   }
 
   /** Makes an observation the last state, unless that has ended since. */
@@ -139,31 +177,30 @@ export class Address {
     const { last } = this;
     if (
       last === null ||
-      offered.atMs > last.atMs + CLEARLY_NEWER_MS ||
+      offered.atMs > last.atMs + MAX_DELAY_MS ||
       (offered.atMs > this.#measuredMs && cannotMeasure(last, offered))
     )
       this.keepLastState(offered);
   }
 
-  /**
-   * Updates `lostPaths`. One failure beside one answer proves nothing: the cache may have died or returned in between.
-   *
-   * @param olderDelayMs the time for which an older monitor may repeat an outdated failure
-   */
-  findLostPaths(olderDelayMs: number): void {
+  /** One failure beside one answer proves nothing: the cache may have died or returned in between. */
+  #findLostPaths(rules: VerdictRules): void {
     const { observations, answeredMs } = this;
     const before = this.#refutedMs;
     this.#refutedMs = null;
     this.lostPaths = NONE;
     if (this.decision.row === 'down') return;
     for (const one of observations) {
-      const beganMs = (one.sinceMs ?? one.atMs) + TIME_TOLERANCE_MS;
+      const beganMs = (one.sinceMs ?? one.atMs) + HOP_MS;
       if (isAnswer(one) || !one.isScheduled || answeredMs <= beganMs) continue;
       const knownMs = before?.get(one.observer) ?? NEVER;
       const refutedMs = knownMs > beganMs ? knownMs : answeredMs;
       this.#refutedMs ??= new Map();
       this.#refutedMs.set(one.observer, refutedMs);
-      const delayMs = one.observer.isOlder ? olderDelayMs : TIME_TOLERANCE_MS;
+      // An undated failure is repeated until its monitor has polled again, and has been asked again.
+      const delayMs = one.isUndated
+        ? roundMs(rules, this.cache.addresses.length) + rules.peerIntervalMs
+        : HOP_MS;
       if (one.atMs - this.cache.timeoutMs - delayMs > refutedMs) this.lostPaths = [...this.lostPaths, one];
     }
   }
@@ -175,36 +212,52 @@ export class Address {
       ...this.observations.filter(isAnswer).map(({ atMs }) => atMs),
     );
     const running = this.cache.addresses.find(
-      ({ needsChecks, doubtMs, deadlineMs }) =>
-        needsChecks && nowMs < deadlineMs && answeredMs < (doubtMs ?? NEVER),
+      ({ needsDeputies, doubtMs, deadlineMs }) =>
+        needsDeputies && nowMs < deadlineMs && answeredMs < (doubtMs ?? NEVER),
     );
+    this.phase = phaseAfter(this.phase, 'doubt');
     this.doubtMs = running?.doubtMs ?? nowMs;
     this.deadlineMs = running?.deadlineMs ?? nowMs + waitMs;
   }
 
   /** Asks for a review at the end of a wait, which a shortage of CPU has moved from `usualMs` to `endMs`. */
   reviewAt(usualMs: number, endMs: number, nowMs: number): void {
-    const pauseMs = Math.max(PROLONGED_REVIEW_MS, nowMs - usualMs);
+    // The shortage may end at any time.
+    const pauseMs = Math.max(REQUEST_MS, nowMs - usualMs);
     const nextMs = nowMs < usualMs ? usualMs : Math.min(endMs, nowMs + pauseMs);
     this.reviewMs = Math.min(this.reviewMs, nextMs);
   }
 
+  moveDeadline(deadlineMs: number): void {
+    this.deadlineMs = deadlineMs;
+  }
+
+  setPollersFail(doFail: boolean, nowMs: number): void {
+    if (!this.needsDeputies) this.deputiesSinceMs = nowMs;
+    this.phase = phaseAfter(this.phase, doFail ? 'pollers-fail' : 'pollers-suffice');
+  }
+
+  get needsDeputies(): boolean {
+    return this.phase === 'suspect' || this.phase === 'covered';
+  }
+
   endDoubt(): void {
+    this.phase = phaseAfter(this.phase, 'agreement');
     this.doubtMs = null;
     this.deadlineMs = NEVER;
   }
 
-  /** Returns true while checks are awaited. An older owner's failure takes the cache down before them. */
+  /** Returns true while checks are awaited. An owner's undated failure takes the cache down before them. */
   isWaiting(nowMs: number): boolean {
     const { row, by } = this.decision;
-    return nowMs < this.deadlineMs && (row !== 'down' || by?.observer.isOlder === true);
+    return nowMs < this.deadlineMs && (row !== 'down' || by?.isUndated === true);
   }
 
   /** True if no monitor can confirm what routers get. A last state that has ended is served until there is a new one. */
   get isUnknown(): boolean {
     const { row, by } = this.decision;
     return (
-      row === 'unknown' || (row === 'no-state' && by === null && this.#endedMs > NEVER && this.needsChecks)
+      row === 'unknown' || (row === 'no-state' && by === null && this.#endedMs > NEVER && this.needsDeputies)
     );
   }
 
@@ -230,11 +283,11 @@ export class Address {
     next.changedMs = isChange ? nowMs : (known?.changedMs ?? NEVER);
     this.observations =
       known === undefined ? [...this.observations, next] : this.observations.with(index, next);
-    if (isAnswer(next) && !next.observer.isOlder) this.answeredMs = Math.max(this.answeredMs, next.atMs);
-    if (isAnswer(next) && !this.answeredGroups.includes(next.observer.group))
-      this.answeredGroups = this.answeredGroups.concat(next.observer.group);
+    if (isAnswer(next) && !next.isUndated) this.answeredMs = Math.max(this.answeredMs, next.atMs);
+    if (isAnswer(next) && !this.#answeredGroups.includes(next.observer.group))
+      this.#answeredGroups = this.#answeredGroups.concat(next.observer.group);
     if (isRoutine(next)) this.#measuredMs = Math.max(this.#measuredMs, next.atMs);
-    if (!next.isScheduled) this.checkedMs = Math.max(this.checkedMs, next.atMs);
+    if (!next.isScheduled) this.opinionMs = Math.max(this.opinionMs, next.atMs);
     if (isChange) this.changedMs = nowMs;
     if (isChange && (known !== undefined || !isRoutine(next) || this.doubtMs !== null)) this.eventMs = nowMs;
     return isChange;
@@ -243,7 +296,7 @@ export class Address {
   /** A monitor that returns from a pause still reports the answers from before the cache went down. */
   #isOutdated({ result, atMs }: Observation): boolean {
     const { row, by } = this.decision;
-    return result === 'healthy' && row === 'down' && atMs + TIME_TOLERANCE_MS < (by?.sinceMs ?? NEVER);
+    return result === 'healthy' && row === 'down' && atMs + HOP_MS < (by?.sinceMs ?? NEVER);
   }
 
   /** Returns true if only one of two unhealthy results is an overload, which a minimum may keep. */
@@ -253,26 +306,3 @@ export class Address {
     return levelOver(a.verdict, this.family, monitored) !== levelOver(b.verdict, this.family, monitored);
   }
 }
-
-const isNewer = (next: Observation, known: Observation): boolean =>
-  next.observer.isOlder
-    ? next.atMs > known.atMs
-    : next.sequence > known.sequence || next.atMs > known.atMs + CLEARLY_NEWER_MS;
-
-/** Returns true for a scheduled poll with nothing to report. */
-export const isRoutine = ({ result, isScheduled, sinceMs, lacks }: Observation): boolean =>
-  result === 'healthy' && lacks === undefined && isScheduled && sinceMs === null;
-
-const differs = (a: Observation, b: Observation): boolean =>
-  a.result !== b.result ||
-  isServing(a) !== isServing(b) ||
-  isSlow(a) !== isSlow(b) ||
-  a.isConfirmed !== b.isConfirmed ||
-  a.isScheduled !== b.isScheduled ||
-  a.lacks?.length !== b.lacks?.length ||
-  hasLatePoll(a) !== hasLatePoll(b) ||
-  (a.result === 'healthy' &&
-    a.verdict !== b.verdict &&
-    !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
-
-const hasLatePoll = ({ sinceMs, atMs }: Observation): boolean => sinceMs !== null && sinceMs > atMs;

@@ -1,0 +1,139 @@
+import type { GroupName } from '../../../common/ids.ts';
+import { groupName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import type { Cause, Findings } from '../../health/cause.ts';
+import { HEALTHY } from '../../health/cause.ts';
+import { isUpOver } from '../../health/family-events.ts';
+import { described, findingsOf } from '../../health/findings.ts';
+import { fetchErrorIn, isAdminDown, parseStatusText } from '../../health/parse-status-text.ts';
+import { statusText } from '../../health/status-text.ts';
+import type { Verdict } from '../../health/verdict.ts';
+import type { Address, ObservedCache } from '../verdicts/address.ts';
+import { FAMILIES } from '../verdicts/families.ts';
+import type { Verdicts } from '../verdicts/knowledge.ts';
+import type { Observed } from '../verdicts/messages.ts';
+import type { Observation, Observer } from '../verdicts/observation.ts';
+import { NEVER } from '../verdicts/observation.ts';
+import type { RemotePollResult } from './opinion-format.ts';
+
+type OlderPoll = Pick<Observation, 'observer' | 'verdict' | 'lastPollMs' | 'atMs'>;
+
+/** Turns the verdicts and second opinions of older monitors into observations. */
+export class OlderVerdicts {
+  readonly #known: Verdicts['known'];
+  /** The IP families over which each monitor has seen any cache up. It may not poll the other. */
+  readonly #families = new WeakMap<Observer, Set<Family>>();
+
+  constructor(known: Verdicts['known']) {
+    this.#known = known;
+  }
+
+  /** Without a name it returns the whole group, from which second opinions come. */
+  register(group: GroupName, name = ''): Observer {
+    return this.#known.observers.register(group, name, false);
+  }
+
+  /** Returns one observation for each IP family that the monitor polls. */
+  readVerdict(cache: ObservedCache, poll: OlderPoll): Observed[] {
+    const { observer, verdict } = poll;
+    // A monitor that sends no extra polls takes every verdict as it is.
+    const { usesNetwork } = this.#known.config;
+    const text = usesNetwork ? statusText(verdict) : '';
+    const { isLastState, upFrom } = findingsOf(usesNetwork ? verdict.cause : undefined);
+    const { status, hasIpv4, hasIpv6 } = cache.state.monitored;
+    // A status comes from a snapshot of unknown age, so only the owner's counts.
+    const isForeignStatus =
+      isAdminDown(text) && status === 'REPORTED' && !this.#known.isOwner(observer, cache);
+    if (isLastState || isForeignStatus) return [];
+    const polled = this.#families.get(observer) ?? new Set<Family>();
+    for (const family of FAMILIES)
+      if (isUpOver(verdict, family)) this.#families.set(observer, polled.add(family));
+    const usual = FAMILIES.filter((family) => polled.has(family) && (family === 'ipv4' ? hasIpv4 : hasIpv6));
+    return (usual.length > 0 ? usual : cache.families.slice(0, 1)).flatMap((family) => {
+      const as = (result: Observation['result']): Observed =>
+        observed(cache, family, { ...poll, result, isScheduled: true });
+      if (!verdict.isAvailable || (usual.length > 0 && !isUpOver(verdict, family))) {
+        // The text is that of the latest poll, which may have used the other family.
+        const stillFails =
+          verdict.cause === HEALTHY && latestOf(cache, family, observer)?.result === 'failed';
+        return as(stillFails || fetchErrorIn(text) !== null ? 'failed' : 'unhealthy');
+      }
+      if (upFrom === undefined) return as('healthy');
+      // Its own poll has failed, and a second opinion keeps the cache up.
+      const opinion = { ...poll, observer: this.register(groupName(upFrom)), isScheduled: false };
+      return [observed(cache, family, { ...opinion, result: 'healthy' }), as('failed')];
+    });
+  }
+
+  readOpinion(
+    { cache, family, last }: Address,
+    opinion: RemotePollResult,
+    poll: Omit<OlderPoll, 'verdict'>,
+  ): Observed {
+    const { isHealthy, reason } = opinion;
+    // An HTTP error may come from a firewall.
+    const isReached = opinion.isReached && !reason.includes('bad HTTP status');
+    const result = isHealthy ? 'healthy' : isReached ? 'unhealthy' : 'failed';
+    // The answer covers one family. The other one follows it if the owner polls only this one.
+    const { ipv4Available = false, ipv6Available = false } = last?.verdict ?? {};
+    const verdict: Verdict = {
+      isAvailable: isHealthy,
+      ipv4Available: isHealthy && (family === 'ipv4' || ipv4Available),
+      ipv6Available: isHealthy && (family === 'ipv6' || ipv6Available),
+      cause: parseStatusText(isReached ? `REPORTED - ${reason}` : reason),
+    };
+    return observed(cache, family, { ...poll, result, verdict, isScheduled: false });
+  }
+
+  /** Takes a row of a report. An older monitor's verdict travels as one answer, which is split again here. */
+  readRow(row: Observed): Observed | Observed[] {
+    const { caches, observation, isLastState } = row;
+    const { observer, isScheduled } = observation;
+    if (observer.sharesPaths) return row;
+    if (isScheduled && !isLastState) return caches.flatMap((cache) => this.readVerdict(cache, observation));
+    return { ...row, observation: { ...observation, isUndated: true, isVerdict: isScheduled } };
+  }
+}
+
+/** Returns an observation as reports pass it on. A verdict travels only with its first IP family, and is null for the other. */
+export function forReport(one: Observation, address: Address): Observation | null {
+  if (!one.isVerdict) return one;
+  const { cache } = address;
+  const first = cache.addresses.find(({ family }) => latestOf(cache, family, one.observer) !== undefined);
+  return first === address ? { ...one, result: one.verdict.isAvailable ? 'healthy' : 'unhealthy' } : null;
+}
+
+/** Version 0.2.0 sends no layout. It expects all paths, and the changes of every group. */
+export const wantsEverything = ({ layout }: { readonly layout?: string | undefined }): boolean =>
+  layout === undefined;
+
+/** The reports of version 0.2.0 have only the status text. */
+export const causeInReport = (text: string, findings: Findings | undefined, wallMs: number): Cause =>
+  findings ? described(text, findings) : parseStatusText(text, wallMs);
+
+const latestOf = (cache: ObservedCache, family: Family, monitor: Observer): Observation | undefined =>
+  cache.addresses.find((one) => one.family === family)?.observations.find((one) => one.observer === monitor);
+
+function observed(
+  cache: ObservedCache,
+  family: Family,
+  poll: OlderPoll & Pick<Observation, 'result' | 'isScheduled'>,
+): Observed {
+  const { observer, result, verdict, isScheduled, lastPollMs, atMs } = poll;
+  const before = latestOf(cache, family, observer);
+  const observation = {
+    observer,
+    result,
+    verdict,
+    isScheduled,
+    isUndated: true,
+    isVerdict: isScheduled,
+    isConfirmed: isScheduled && !isUpOver(verdict, family),
+    atMs,
+    sinceMs: result === 'healthy' ? null : before?.result === result ? before.sinceMs : atMs,
+    lastPollMs,
+    sequence: Math.round(atMs),
+    changedMs: NEVER,
+  };
+  return { caches: [cache], family, observation };
+}

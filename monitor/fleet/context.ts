@@ -1,0 +1,69 @@
+import type { Reach } from '../../common/assignment/reach.ts';
+import type { CdnName, MonitorName } from '../../common/ids.ts';
+import type { Settings } from '../config/settings.ts';
+import type { CacheStates } from '../health/cache-states.ts';
+import type { AvailabilityEvent } from '../health/events.ts';
+import type { MonitorLogs } from '../log/logs.ts';
+import type { CombinedStates } from '../peers/combined-states.ts';
+import type { OtherSnapshots } from '../peers/other-snapshots.ts';
+import type { PollProcessor } from '../pipeline/poll-processor.ts';
+import type { ConnectionOptions } from '../poll/cache-connection.ts';
+import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
+import type { Statistics } from '../stats/statistics.ts';
+import type { MemberReport } from './assignment/member-lease.ts';
+import type { ExtraPolls } from './extra-polls.ts';
+import type { OnNews } from './links/change-listener.ts';
+import type { Links } from './links/links.ts';
+import type { Peering } from './peering/peering.ts';
+import type { CertificateFiles } from './sites/certificate-files.ts';
+
+/** What all parts of a monitor may use: who it is, its settings, and where its messages go. */
+export interface MonitorContext {
+  readonly self: MonitorName;
+  readonly userAgent: string;
+  /** The start of the process, in ms since the epoch. */
+  readonly startedMs: number;
+  readonly settings: () => Settings;
+  readonly secureContext: ConnectionOptions['secureContext'];
+  /** Null without the key `site`. */
+  readonly siteFiles: Pick<CertificateFiles, 'current'> | null;
+  readonly logs: MonitorLogs;
+  /** Tells other monitors to poll this one early. */
+  readonly notifyPeers: () => void;
+  readonly onEvent: (event: AvailabilityEvent) => void;
+  readonly onError: (component: string, message: string) => void;
+  /** Called with internal errors. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** The parts that a monitor has in both modes. `polling` and `extraPolls` are created after distributed mode. */
+export interface MonitorParts {
+  readonly polling: PollProcessor;
+  readonly extraPolls: ExtraPolls;
+  readonly stalls: EventLoopStalls;
+  readonly states: CacheStates;
+  readonly combined: CombinedStates;
+  readonly statistics: Statistics;
+  readonly links: Links;
+  /** In distributed mode, its peers are the other members of this monitor's group. */
+  readonly peering: Peering;
+  readonly snapshots: OtherSnapshots;
+  readonly news: { readonly read: OnNews };
+}
+
+/** The members of the report for the operator that do not come from the verdicts. */
+export interface OwnReport extends Pick<MemberReport, 'notReadyReason' | 'trafficOpsProblem'> {
+  readonly reach: Omit<Reach, 'caches'>;
+}
+
+export interface DistributedOptions {
+  /** Returns the CDN of the latest snapshot, even if that is not applied yet. */
+  readonly cdn: () => CdnName | null;
+  readonly ownReport: () => OwnReport;
+  /** Called when a new assignment or another monitor's statuses need a new plan. */
+  readonly onPlanChange: () => void;
+  /** Called when `ownership.polledElsewhere` changes under the same assignment. */
+  readonly onOwnershipChange: () => void;
+  /** Called when the readiness gate may have less to wait for. */
+  readonly onProgress: () => void;
+}

@@ -1,0 +1,57 @@
+import type { CacheName, GroupName } from '../../common/ids.ts';
+import { monotonicNow } from '../../common/time.ts';
+import type { MonitorContext, MonitorParts } from './context.ts';
+import { longestFailoverMs } from './ownership/failover.ts';
+import { StatisticsExchange } from './statistics/statistics-exchange.ts';
+import { RemoteDetails } from './values/remote-details.ts';
+import { ValuesExchange } from './values/values-exchange.ts';
+import type { Verdicts } from './verdicts/knowledge.ts';
+
+/** As in `DistributedMode`. */
+interface WhoPolls extends Pick<Verdicts, 'known'> {
+  groupOf(cache: CacheName): GroupName | null;
+  pollersOf(cache: CacheName): readonly GroupName[];
+  isMonitoredByGroup(cache: CacheName): boolean;
+}
+
+/** Creates the exchanges of statistics, values and details. They follow the verdicts on caches, and never change one. */
+export function newExchanges(
+  { self, settings, logs, onFault }: MonitorContext,
+  parts: MonitorParts,
+  mode: WhoPolls,
+): { exchange: StatisticsExchange | null; values: ValuesExchange; details: RemoteDetails } {
+  const { links, states, statistics } = parts;
+  const { known } = mode;
+  const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
+  const values = new ValuesExchange({
+    self,
+    links,
+    isDeveloperMonitor,
+    states,
+    log: logs.for('groups'),
+    now: monotonicNow,
+    stretch: () => known.stretch,
+    checksOf: (cache) => parts.extraPolls.checksOf(cache),
+    isAnswering: (cache) => known.caches.isAnswering(cache),
+  });
+  const details = new RemoteDetails({
+    client: links.client,
+    now: monotonicNow,
+    wallNow: Date.now,
+    cdn: () => known.config.cdn,
+    pathsTo: (cache) => values.pathsTo(cache, mode.pollersOf(cache)),
+  });
+  if (!settings().monitor.statPolling || isDeveloperMonitor) return { exchange: null, values, details };
+  const exchange = new StatisticsExchange({
+    self,
+    links,
+    statistics,
+    observed: known.caches,
+    log: logs.for('statistics'),
+    hasGroupVerdict: (cache) => mode.isMonitoredByGroup(cache),
+    groupOf: (cache) => mode.groupOf(cache) ?? 'unknown',
+    failoverMs: () => longestFailoverMs(settings().monitor),
+    onFault,
+  });
+  return { exchange, values, details };
+}

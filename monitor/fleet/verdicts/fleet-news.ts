@@ -1,0 +1,99 @@
+import type { GroupName } from '../../../common/ids.ts';
+import type { Address, ObservedCache } from './address.ts';
+import type { Knowledge } from './knowledge.ts';
+import type { Observed, ObserverNews } from './messages.ts';
+import type { Observer } from './observation.ts';
+import { NEVER } from './observation.ts';
+import type { OpinionRequest } from './opinion-requests.ts';
+import type { Reviews } from './reviews.ts';
+import { JITTER_MS, lateReportsMs, newsMs } from './timing.ts';
+
+/** Adds the news of monitors to what this one knows, and decides when others should hear of it. */
+export class FleetNews {
+  readonly #known: Knowledge;
+  readonly #reviews: Reviews;
+  /** The time until which another monitor relies on this one for news of each third group. */
+  readonly #relayedUntilMs = new Map<string, number>();
+  /** The latest news of each monitor, and the end of the last gap in its news. */
+  readonly #arrivals = new WeakMap<Observer, Record<'heardMs' | 'arrivedMs' | 'returnedMs', number>>();
+
+  constructor(known: Knowledge, reviews: Reviews) {
+    this.#known = known;
+    this.#reviews = reviews;
+  }
+
+  recordRequest(group: GroupName, relay: readonly string[], wanted: readonly OpinionRequest[]): void {
+    const { observers, network, requests, config, effects, nowMs } = this.#known;
+    if (group !== config.group && observers.knowsGroup(group)) network.groupAsked(group, nowMs);
+    for (const one of relay)
+      if (observers.knowsGroup(one)) this.#relayedUntilMs.set(one, nowMs + newsMs(config));
+    if (requests.receive(group, wanted)) effects.push({ kind: 'ask', groups: new Set([group]) });
+  }
+
+  mergeMonitor({ monitor, heardMs, respondedMs, isStarting, busyMs, takesOver, paths }: ObserverNews): void {
+    const { self, observers, network } = this.#known;
+    if (monitor !== self && heardMs > monitor.heardMs) {
+      monitor.respondedMs = Math.max(monitor.respondedMs, respondedMs);
+      Object.assign(monitor, { heardMs, isStarting, busyMs });
+    }
+    if (isStarting) observers.noteStarting(monitor.group, heardMs);
+    if (monitor !== self && takesOver !== null) monitor.takesOver = takesOver;
+    for (const [key, path] of paths) observers.mergePath(monitor, key, path);
+    network.cachesReached(monitor.respondedMs);
+    if (monitor.group !== self.group) this.#recordArrival(monitor);
+  }
+
+  /**
+   * Stores observations, and reviews their caches.
+   *
+   * @param firstHand the caches that the news is about, unless it is from a report
+   */
+  merge(observations: readonly Observed[], firstHand?: readonly ObservedCache[]): void {
+    const { self, caches, effects, nowMs } = this.#known;
+    const due = new Set(firstHand);
+    let isNews = false;
+    for (const { caches: some, family, observation, isLastState } of observations) {
+      for (const cache of some) {
+        const address = caches.ensureAddress(cache, family, nowMs);
+        const { observations: before, last } = address;
+        if (isLastState) address.offerLastState(observation);
+        else if (address.add(observation, self.group, nowMs))
+          isNews ||= firstHand !== undefined || this.#reportsOn(observation.observer);
+        if (observation.isVerdict || address.observations !== before || address.last !== last) due.add(cache);
+      }
+    }
+    this.#reviews.review(due);
+    if (isNews) effects.push({ kind: 'notify' });
+  }
+
+  /** Notifies other monitors if they may be waiting for these changes of paths. */
+  notifyOfPaths(changes: ReadonlyMap<string, ReadonlySet<Observer>>): void {
+    const { caches, effects, nowMs } = this.#known;
+    const isNews = (address: Address): boolean =>
+      address.isWaiting(nowMs) && [...(changes.get(address.path) ?? [])].some((one) => this.#reportsOn(one));
+    if (changes.size > 0 && [...caches.doubts].some(isNews)) effects.push({ kind: 'notify' });
+  }
+
+  #recordArrival(monitor: Observer): void {
+    const { network, config, nowMs } = this.#known;
+    const { group, heardMs, respondedMs } = monitor;
+    let last = this.#arrivals.get(monitor) ?? { heardMs: NEVER, arrivedMs: NEVER, returnedMs: NEVER };
+    // The same news seems a little younger or older over another route.
+    if (heardMs > last.heardMs + JITTER_MS) {
+      // Through a relay, news normally arrives with every second report.
+      const hadGap = nowMs - last.arrivedMs > lateReportsMs(config, 2);
+      last = { heardMs, arrivedMs: nowMs, returnedMs: hadGap ? nowMs : last.returnedMs };
+      this.#arrivals.set(monitor, last);
+    }
+    // A cache's response from a time without news says nothing about this monitor's network.
+    if (respondedMs >= last.returnedMs - network.roundTripMs)
+      network.cacheRespondedElsewhere(group, respondedMs);
+  }
+
+  /** Another site may ask this monitor for the news of any group here. */
+  #reportsOn({ group }: Observer): boolean {
+    const { config, nowMs } = this.#known;
+    const isLocal = group === config.group || config.sites.localGroups.includes(group);
+    return isLocal || nowMs < (this.#relayedUntilMs.get(group) ?? NEVER);
+  }
+}

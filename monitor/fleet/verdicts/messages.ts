@@ -1,0 +1,93 @@
+/** All that goes into the state machine, and all that comes out. */
+
+import type { CacheName, GroupName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import type { PollEvaluation } from '../../health/verdict.ts';
+import type { Response } from '../../pipeline/poll-review.ts';
+import type { Address, CachePolling, ObservedCache } from './address.ts';
+import type { Observation, Observer, Path } from './observation.ts';
+import type { WantedOpinion } from './opinion-queue.ts';
+import type { OpinionRequest } from './opinion-requests.ts';
+import type { PollEnd } from './own-network.ts';
+import type { ProbeTarget, VerdictsConfig } from './verdicts-config.ts';
+
+export type Input = Readonly<
+  /** There is a new plan, which `CacheStates` has applied already. */
+  | { kind: 'config'; config: VerdictsConfig; polling: ReadonlyMap<CacheName, CachePolling> }
+  /** `TICK_MS` has passed. */
+  | { kind: 'tick' }
+  /** These three are the calls of `PollReview`. */
+  | { kind: 'retried'; cache: CacheName; family: Family }
+  | { kind: 'polled'; poll: ParsedPoll; response: Response }
+  | { kind: 'measured'; cache: CacheName }
+  /** These three follow the effects `send-probe` and `send-opinion`. A poll is null if it says nothing. */
+  | { kind: 'probed'; probe: SentProbe; poll: ExtraPollResult | null }
+  | { kind: 'opinion-retried'; address: Address }
+  | { kind: 'opinion-polled'; address: Address; poll: ExtraPollResult | null }
+  /** This monitor is about to ask for a report. */
+  | { kind: 'asking' }
+  /** Another monitor asks for a report. */
+  | { kind: 'asked'; group: GroupName; relay: readonly string[]; requests: readonly OpinionRequest[] }
+  /** Another site has asked some other monitor of this one. */
+  | { kind: 'site-asked'; site: GroupName; timeMs: number }
+  /** A member of a group has responded. Its first byte arrived at `arrivedMs`. */
+  | { kind: 'responded'; group: GroupName; sentMs: number; arrivedMs: number }
+  /** A member of a group has no report, because it has no snapshot or no assignment yet. */
+  | { kind: 'starting'; group: GroupName }
+  /** These monitors were running at this time, and have said nothing more about themselves. */
+  | { kind: 'heard'; monitors: readonly Observer[]; timeMs: number }
+  /** What a report says about monitors, and then about caches. */
+  | { kind: 'monitors'; news: readonly ObserverNews[] }
+  | { kind: 'reported'; observations: readonly Observed[] }
+  /** Observations that other monitors learn from this one. The rule runs on `caches` even without any. */
+  | { kind: 'observed'; observations: readonly Observed[]; caches: readonly ObservedCache[] }
+  /** The second half of a tick. */
+  | { kind: 'review' }
+>;
+
+export type Effect = Readonly<
+  /** Gives these verdicts to `CacheStates`, so that minimums see them together. */
+  | { kind: 'publish'; verdicts: ReadonlyMap<CacheName, ReceivedVerdict> }
+  /** Sends the next scheduled poll of a cache early. */
+  | { kind: 'poll-soon'; address: Address }
+  | { kind: 'send-probe'; probe: SentProbe }
+  /** Polls a cache as a deputy. One request will do for a cache that is known to be dead. */
+  | { kind: 'send-opinion'; address: Address; isKnownDead: boolean }
+  /** Asks the monitors of `pollsOnRequest` for these second opinions. */
+  | { kind: 'request-opinions'; wanted: readonly WantedOpinion[] }
+  /** Asks these groups, or all, for their changes: now, or as soon as the last such request allows. */
+  | { kind: 'ask'; groups?: ReadonlySet<GroupName> }
+  /** Tells other monitors to ask this one early. */
+  | { kind: 'notify' }
+  /** A message to the state machine itself. Its step sees the verdicts that earlier effects have published. */
+  | { kind: 'step'; input: Input }
+>;
+
+/** An observation that applies to each of these caches. */
+export interface Observed {
+  readonly caches: readonly ObservedCache[];
+  readonly family: Family;
+  readonly observation: Observation;
+  /** True if it is the one behind a state that no monitor can confirm now. */
+  readonly isLastState?: boolean;
+}
+
+export interface ObserverNews
+  extends Readonly<Pick<Observer, 'heardMs' | 'respondedMs' | 'isStarting' | 'busyMs'>> {
+  readonly monitor: Observer;
+  /** Null if a relay may have left it out. */
+  readonly takesOver: boolean | null;
+  readonly paths: readonly (readonly [key: string, path: Path])[];
+}
+
+export interface SentProbe {
+  readonly cache: ProbeTarget;
+  readonly family: Family;
+  readonly sentMs: number;
+}
+
+export interface ExtraPollResult extends PollEnd {
+  readonly evaluation: PollEvaluation;
+}

@@ -1,0 +1,171 @@
+import type { CacheName } from '../../../common/ids.ts';
+import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
+import type { Address, ObservedCache } from './address.ts';
+import { DeadCachegroups } from './dead-cachegroups.ts';
+import { decidingParts, isUnpolled } from './families.ts';
+import type { Knowledge } from './knowledge.ts';
+import type { Observer } from './observation.ts';
+import { isAnswer, isRoutine, NEVER } from './observation.ts';
+import type { ObservedCaches } from './observed-caches.ts';
+import { verdictToPublish } from './publish.ts';
+import type { AddressVerdict } from './published-verdict.ts';
+import { addressVerdict } from './published-verdict.ts';
+import type { Facts } from './rule.ts';
+import { decide } from './rule.ts';
+import { freshMs, measuringMs, newsMs, usesSecondOpinions } from './timing.ts';
+import { awaitedMonitors, updatePhase } from './waits.ts';
+
+/** Applies the rule to caches: when they have news, and when a wait ends or an observation expires. */
+export class Reviews {
+  readonly #known: Knowledge;
+  readonly #dead: DeadCachegroups;
+  /** No address needs a review before this time. */
+  #firstReviewMs = NEVER;
+
+  constructor(known: Knowledge) {
+    this.#known = known;
+    this.#dead = new DeadCachegroups(known.observers);
+  }
+
+  /** Call it after a new config, which makes all caches due. */
+  reset(): void {
+    this.#firstReviewMs = NEVER;
+  }
+
+  /** Applies the rule to these caches, and publishes the results together. */
+  review(caches: Iterable<ObservedCache>): void {
+    const known = this.#known;
+    const verdicts = new Map<CacheName, ReceivedVerdict>();
+    for (const cache of caches) {
+      // A check may end after a snapshot has replaced its address.
+      if (known.caches.get(cache.name) !== cache) continue;
+      const verdict = verdictToPublish(known, cache, this.#reviewCache(cache));
+      if (verdict !== null) verdicts.set(cache.name, verdict);
+    }
+    if (verdicts.size > 0) known.effects.push({ kind: 'publish', verdicts });
+  }
+
+  /** Reviews the waits that have ended or have news of their paths, and with `all` also expired observations. */
+  reviewDue(all: boolean, changedPaths: { has(path: string): boolean }): void {
+    const { caches, silence, config, network, stretch, nowMs } = this.#known;
+    const due = new Set(observedBy(caches, silence.tick(config, network.roundTripMs, stretch, nowMs)));
+    const deadPaths = this.#dead.takeChanges();
+    for (const address of caches.doubts) {
+      const { cache, reviewMs, path } = address;
+      const hasNews = deadPaths.has(path) || (address.isWaiting(nowMs) && changedPaths.has(path));
+      if (reviewMs <= nowMs || hasNews) due.add(cache);
+    }
+    if (all && nowMs >= this.#firstReviewMs) {
+      this.#firstReviewMs = Number.POSITIVE_INFINITY;
+      for (const cache of caches.all)
+        for (const { reviewMs } of cache.addresses)
+          if (reviewMs <= nowMs) due.add(cache);
+          else this.#firstReviewMs = Math.min(this.#firstReviewMs, reviewMs);
+    }
+    this.review(due);
+  }
+
+  /** Returns the results that make up the verdict on the cache. */
+  #reviewCache(cache: ObservedCache): readonly AddressVerdict[] {
+    const { self, caches, config, nowMs } = this.#known;
+    for (const address of cache.addresses) this.#expire(address);
+    const parts: AddressVerdict[] = [];
+    for (const address of cache.addresses) {
+      if (isUnpolled(address)) address.clear();
+      else this.#decide(address);
+      caches.doubts[address.phase === 'settled' ? 'delete' : 'add'](address);
+      this.#firstReviewMs = Math.min(this.#firstReviewMs, address.reviewMs);
+      const part = addressVerdict(address, usesSecondOpinions(config));
+      if (part === null) continue;
+      parts.push(part);
+      // The owner may only have lost its path, so its last finding stays until the deputies have had their time.
+      const keepsFinding = address.last?.result === 'unhealthy' && address.isWaiting(nowMs);
+      const hasOwnFailure = address.decision.row === 'down' && address.observations.includes(part.by);
+      if (hasOwnFailure && !keepsFinding)
+        address.keepLastState({ ...part.by, result: 'unhealthy', verdict: part.verdict });
+    }
+    const isNotable = ({ observations, decision, changedMs, needsDeputies }: Address): boolean =>
+      decision.row !== 'owner' ||
+      needsDeputies ||
+      decision.by?.result !== 'healthy' ||
+      nowMs - changedMs <= newsMs(config) ||
+      observations.some((one) => one.observer.group === self.group || !isRoutine(one));
+    caches.notable[cache.addresses.some(isNotable) ? 'add' : 'delete'](cache);
+    return decidingParts(parts);
+  }
+
+  #expire(address: Address): void {
+    const { config, silence, stretch, nowMs } = this.#known;
+    const { addresses, timeoutMs } = address.cache;
+    const maxAgeMs = freshMs(config, addresses.length, timeoutMs, stretch);
+    address.expire(
+      ({ atMs, observer }) =>
+        nowMs - atMs < maxAgeMs && (config.groupFailoverMs === 0 || !silence.has(observer)),
+    );
+    const usualMs = freshMs(config, addresses.length, timeoutMs, 1);
+    for (const { atMs } of address.observations) address.reviewAt(atMs + usualMs, atMs + maxAgeMs, nowMs);
+  }
+
+  #decide(address: Address): void {
+    const { self, config, nowMs } = this.#known;
+    const deadMs = this.#dead.dueMs(address);
+    let facts = this.#factsOf(address);
+    updatePhase(this.#known, address, facts);
+    for (const dueMs of [deadMs, address.deadlineMs])
+      if (nowMs < dueMs) address.reviewAt(dueMs, dueMs, nowMs);
+    if (facts.isOverdue !== address.isOverdue(nowMs)) facts = { ...facts, isOverdue: !facts.isOverdue };
+    address.setDecision(decide(facts), self, config, nowMs);
+    const { row, by } = address.decision;
+    if (by === null) return;
+    if (row === 'down' && address.last?.result === 'healthy') this.#dead.add(address, by);
+    if (row !== 'no-state' && isAnswer(by)) address.keepLastState(by);
+    else if (row === 'status' && by.isConfirmed && facts.normallyReaches(by.observer))
+      address.endLastState(by.atMs);
+  }
+
+  #factsOf(address: Address): Facts {
+    const known = this.#known;
+    const { config, nowMs } = known;
+    const { cache } = address;
+    return {
+      status: cache.state.monitored.status,
+      observations: address.observations,
+      last: address.last,
+      answeredMs: address.answeredMs,
+      isUnproven: cache.state.unproven.includes(address.family),
+      overloadsSinceMs: nowMs - measuringMs(config),
+      protocol: config.protocol,
+      usesSecondOpinions: usesSecondOpinions(config),
+      isOverdue: address.isOverdue(nowMs),
+      cachegroupFailure: this.#dead.failureFor(address, nowMs),
+      hasAnswered: (group) => address.hasAnswered(group),
+      isOwner: (monitor) => known.isOwner(monitor, cache),
+      normallyReaches: (monitor) => shouldReach(known, monitor, address),
+      awaited: () => awaitedMonitors(known, address),
+      otherFamily: () => {
+        const other = cache.addresses.find((one) => one !== address);
+        return other === undefined ? null : this.#factsOf(other);
+      },
+    };
+  }
+}
+
+function observedBy({ all }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
+  const isTheirs = ({ observations }: Address): boolean =>
+    observations.some(({ observer }) => monitors.includes(observer));
+  return monitors.length === 0 ? [] : [...all].filter(({ addresses }) => addresses.some(isTheirs));
+}
+
+function shouldReach(known: Knowledge, monitor: Observer, { cache, path, answeredMs }: Address): boolean {
+  const { observers, config } = known;
+  // Its answers are from another cachegroup, so it has moved before this monitor got its first snapshot.
+  if (answeredMs > NEVER && cache.addresses.every((one) => observers.isUnreached(one.path))) return true;
+  // The path is unknown, as for a new cachegroup, but an owner should reach its caches.
+  if (!monitor.sharesPaths || observers.isUnreached(path))
+    return (
+      known.isOwner(monitor, cache) && !cache.addresses.some((one) => observers.hasLost(monitor, one.path))
+    );
+  return usesSecondOpinions(config)
+    ? observers.normallyReaches(monitor, path)
+    : observers.hasReached(monitor, path);
+}

@@ -1,0 +1,146 @@
+import { isPolledLocally } from '../../health/cache-state.ts';
+import { isProtected, levelOf } from '../../health/damping.ts';
+import { isUpOver } from '../../health/family-events.ts';
+import { findingsOf } from '../../health/findings.ts';
+import { levelOver } from '../../health/overload.ts';
+import { Streak } from '../../health/streak.ts';
+import type { PollEvaluation } from '../../health/verdict.ts';
+import { checkPoll, DOWN } from '../../health/verdict.ts';
+import type { Address } from './address.ts';
+import type { Knowledge } from './knowledge.ts';
+import type { ExtraPollResult } from './messages.ts';
+import type { Observation } from './observation.ts';
+import { isAnswer, isSlow } from './observation.ts';
+import type { OpinionQueue } from './opinion-queue.ts';
+import type { OwnPolls } from './own-polls.ts';
+import { opinionResult } from './poll-results.ts';
+import type { Probes } from './probes.ts';
+import { SLOW_TICK_MS } from './timing.ts';
+import { wantedOpinions } from './wanted-opinions.ts';
+
+/** More concurrent checks would delay the polls of this monitor's own caches. */
+const MAX_RUNNING = 400;
+
+/** A handshake, the request, and the rest of a body that loses no packets. */
+const ROUND_TRIPS = 3;
+
+/** Polls a cache for the monitors that cannot reach it, and records the result. */
+export class SecondOpinions {
+  readonly #known: Knowledge;
+  readonly #own: OwnPolls;
+  readonly #probes: Probes;
+  readonly #queue: OpinionQueue;
+  /** The checks in a row of each protected address. */
+  readonly #streaks = new WeakMap<Address, Streak>();
+  /** The `queryTime` of the last answered check of each address. */
+  readonly #queryTimesMs = new WeakMap<Address, number>();
+
+  constructor(known: Knowledge, own: OwnPolls, probes: Probes, queue: OpinionQueue) {
+    this.#known = known;
+    this.#own = own;
+    this.#probes = probes;
+    this.#queue = queue;
+  }
+
+  /** Starts the polls that are due, and asks the groups whose polls a verdict waits for. */
+  tick(isSlowTick: boolean): void {
+    const known = this.#known;
+    const { self, caches, effects, stretch, nowMs } = known;
+    // In an outage, most doubts are decided already.
+    const isUrgent = (address: Address): boolean =>
+      address.own?.isConfirmed === false ||
+      address.isWaiting(nowMs) ||
+      nowMs - address.deputiesSinceMs < SLOW_TICK_MS;
+    const doubts = [...caches.doubts].filter((address) => isSlowTick || isUrgent(address));
+    const { own, toRequest, probes, awaited } = wantedOpinions(known, doubts);
+    const isBehind = this.#queue.run(own, Math.floor(MAX_RUNNING / stretch), known, (one) =>
+      this.#start(one),
+    );
+    if (isBehind || stretch > 1) self.busyMs = nowMs;
+    for (const probe of probes) this.#probes.probeFailing(probe);
+    if (toRequest.length > 0) effects.push({ kind: 'request-opinions', wanted: toRequest });
+    if (awaited === null || this.#own.isUnsure) effects.push({ kind: 'ask' });
+    else if (awaited.size > 0) effects.push({ kind: 'ask', groups: awaited });
+  }
+
+  retried(address: Address): void {
+    if (this.#isCurrent(address)) this.#own.retried(address);
+  }
+
+  record(address: Address, poll: ExtraPollResult | null): void {
+    const { config, wallMs } = this.#known;
+    this.#queue.end(address);
+    if (poll === null || !this.#isCurrent(address)) return;
+    const evaluation = this.#evaluate(address, poll);
+    const result = opinionResult(address, evaluation, config.pollingProtocol, wallMs);
+    this.#own.recordResponse(address, poll, result.result !== 'failed' && poll.response === 'some');
+    if (this.#damp(address, evaluation))
+      this.#own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallMs });
+  }
+
+  #start(address: Address): void {
+    const { config, effects, nowMs } = this.#known;
+    const { cache } = address;
+    if (isPolledLocally(cache.state)) {
+      effects.push({ kind: 'poll-soon', address });
+      this.#queue.end(address);
+      return;
+    }
+    // Another monitor's request may arrive before the news of its failure.
+    if (nowMs < address.deadlineMs || !address.needsDeputies) this.#probes.pollElsewhere(cache);
+    const reason = config.unpollable.get(cache.name);
+    const isKnownDead = address.decision.row === 'down' && address.own?.isConfirmed === true;
+    if (reason === undefined) effects.push({ kind: 'send-opinion', address, isKnownDead });
+    else
+      this.record(address, {
+        evaluation: { kind: 'error', reason },
+        response: 'unsent',
+        durationMs: 0,
+        endMs: nowMs,
+      });
+  }
+
+  /** Returns false once a new config has dropped the address, or has given its cache to this monitor. */
+  #isCurrent(address: Address): boolean {
+    const { cache, family } = address;
+    return this.#known.caches.find(cache.name, family) === address && !isPolledLocally(cache.state);
+  }
+
+  /** Applies the limits on time as a scheduled poll from far away does. */
+  #evaluate(address: Address, { evaluation, durationMs }: ExtraPollResult): PollEvaluation {
+    if (evaluation.kind === 'error') return evaluation;
+    const { cache, family, observations } = address;
+    // The time of a long path must not excuse a body that was too slow for the cache's poller too.
+    const limitMs =
+      cache.timeoutMs + ROUND_TRIPS * (this.#known.network.pathTo(cache.name)?.roundTripMs ?? 0);
+    const isTooSlow = ({ isScheduled, verdict }: Observation): boolean =>
+      isScheduled && findingsOf(verdict.cause).isTooSlow === true;
+    if (durationMs > limitMs && observations.some(isTooSlow))
+      return { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` };
+    // One slow answer may only have lost a packet, unless it confirms that of another monitor.
+    const queryTimeMs = Math.min(evaluation.queryTimeMs, this.#queryTimesMs.get(address) ?? 0);
+    this.#queryTimesMs.set(address, evaluation.queryTimeMs);
+    if (!isAnswering(address) && observations.some(isSlow)) return evaluation;
+    return isUpOver(cache.state.decided ?? DOWN, family) ? { ...evaluation, queryTimeMs } : evaluation;
+  }
+
+  /**
+   * Applies `health.fall` and `health.rise`, and returns true if the poll counts. A failure waits only while this
+   * monitor's answers keep the cache up, because the owner has already waited for its own.
+   */
+  #damp(address: Address, evaluation: PollEvaluation): boolean {
+    const { monitored, decided: verdict } = address.cache.state;
+    if (!isProtected(monitored) || verdict === null) return true;
+    const cause = checkPoll(monitored, evaluation);
+    const [from, to] = [levelOver(verdict, address.family, monitored), levelOf(cause)];
+    const streak = this.#streaks.get(address) ?? new Streak();
+    this.#streaks.set(address, streak);
+    streak.add(to);
+    if (cause.kind === 'not-available' || (to < from && !isAnswering(address))) return true;
+    return streak.isEnough(from, to, monitored.protection);
+  }
+}
+
+/** Returns true if this monitor's last check was answered and has not expired. */
+const isAnswering = ({ own, observations }: Address): boolean =>
+  own !== null && isAnswer(own) && observations.includes(own);

@@ -1,0 +1,124 @@
+import type { GroupName } from '../../../common/ids.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
+import type { Address } from './address.ts';
+import { DEPUTIES, silentSinceMs } from './deputies.ts';
+import { hasPoller } from './families.ts';
+import type { Knowledge } from './knowledge.ts';
+import { isAnswer, NEVER, type Observer } from './observation.ts';
+import { hasAnswerSince, isFailingOn } from './observers.ts';
+import type { WantedOpinion } from './opinion-queue.ts';
+import type { WantedProbe } from './probes.ts';
+import { HOP_MS, threeReportsMs, usesSecondOpinions } from './timing.ts';
+
+export interface WantedOpinions {
+  /** The checks by this monitor, and those for the monitors that poll only on request. */
+  readonly own: readonly WantedOpinion[];
+  readonly toRequest: readonly WantedOpinion[];
+  /** Failing addresses whose cachegroups this monitor should probe, to learn whether it could help. */
+  readonly probes: readonly WantedProbe[];
+  /** The groups whose checks a verdict waits for. Null stands for all. */
+  readonly awaited: ReadonlySet<GroupName> | null;
+}
+
+/** Returns the checks for this monitor's doubts, together with those that other monitors have requested. */
+export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): WantedOpinions {
+  const { self, observers, deputies, config, nowMs } = known;
+  const requested = [...known.requests.wanted()];
+  const wanted = [...requested];
+  const toRequest: WantedOpinion[] = [];
+  const probes: WantedProbe[] = [];
+  const awaited = new Set<GroupName>();
+  let awaitsAll = requested.some(({ sinceMs }) => nowMs - sinceMs < config.peerIntervalMs);
+  for (const address of doubts) {
+    const { cache, doubtMs, deputiesSinceMs, deadlineMs, needsDeputies, own, path } = address;
+    const sinceMs = Math.max(doubtMs ?? deputiesSinceMs, renewalMs(address, nowMs));
+    const isNew = nowMs < deadlineMs;
+    const isWaiting = address.isWaiting(nowMs);
+    if (isWaiting) for (const { observer } of address.observations) awaited.add(observer.group);
+    if (!needsDeputies) {
+      // Another monitor finds the cache unhealthy, so this one's healthy answer needs renewing.
+      if (own?.result === 'healthy') wanted.push({ address, sinceMs, isRepeated: false });
+      continue;
+    }
+    const silentMs = silentSinceMs(address);
+    if (isWaiting) for (const { group } of deputies.of(address)) awaited.add(group);
+    awaitsAll ||= isWaiting && silentMs !== null && own?.isScheduled === true;
+
+    const duties = dutiesFor(known, address, silentMs);
+    if (duties.probes) probes.push({ address, sinceMs: deputies.firstSilenceMs(address) ?? NEVER });
+    const isRepeated = !observers.hasLost(self, path);
+    // The second failure of one cache decides more than the first of another.
+    const isFutile = isFailingOn(self, path) && !(isNew && own?.result === 'failed' && !own.isConfirmed);
+
+    // A dead cache is down only when both families have failed, so a new doubt covers both.
+    for (const one of isNew ? cache.addresses : [address]) {
+      if (duties.polls)
+        wanted.push({ address: one, sinceMs, isRepeated: isRepeated && one === address, isFutile });
+      const isOwn = one === address && own?.isScheduled === true;
+      if (usesSecondOpinions(config) && (isNew || isOwn))
+        toRequest.push({ address: one, sinceMs, isRepeated: isOwn });
+    }
+  }
+  return {
+    own: wanted.filter((one) => one.address.family !== config.missingFamily && isUseful(one)),
+    toRequest,
+    probes,
+    awaited: awaitsAll ? null : awaited,
+  };
+}
+
+/**
+ * Returns whether this monitor polls a failing address, and whether it probes its cachegroup.
+ *
+ * @param silentMs the result of `silentSinceMs`
+ */
+function dutiesFor(
+  known: Knowledge,
+  address: Address,
+  silentMs: number | null,
+): Readonly<Record<'polls' | 'probes', boolean>> {
+  const { self, deputies, stretch, nowMs } = known;
+  const { cache, path, deadlineMs } = address;
+  const isNew = nowMs < deadlineMs;
+  const awaitsProbe = silentMs !== null && !hasAnswerSince(self, path, silentMs);
+  const isPutOff =
+    address.isDownFor(self) ||
+    (stretch > 1 && isNew && awaitsProbe && hasPoller(address) && !isPolledLocally(cache.state));
+  return {
+    polls: !isPutOff && isDeputy(known, address),
+    probes:
+      silentMs === null
+        ? isFailingOn(self, path) && deputies.of(address).includes(self)
+        : awaitsProbe && (isNew || deputies.keepsSampling(self, address)),
+  };
+}
+
+/** If no checks arrive, the next monitors join in, one after the other. */
+function isDeputy({ self, deputies, config, nowMs }: Knowledge, address: Address): boolean {
+  const { cache, observations, deputiesSinceMs, opinionMs } = address;
+  if (isPolledLocally(cache.state)) return true;
+  const candidates = deputies.candidates(address);
+  const rank = candidates.indexOf(self);
+  if (rank < DEPUTIES) return true;
+  const hasAnswer = (monitor: Observer): boolean =>
+    observations.some((one) => one.observer === monitor && isAnswer(one));
+  if (hasAnswer(self)) return candidates.slice(0, rank).filter(hasAnswer).length < DEPUTIES;
+  const idleMs = nowMs - Math.max(deputiesSinceMs, opinionMs + threeReportsMs(config));
+  return rank < DEPUTIES + Math.floor(idleMs / (config.intervalMs + cache.timeoutMs));
+}
+
+/**
+ * Returns the time from which this monitor's healthy answer is newer than all bad news, or minus infinity if it
+ * has none. It adds a margin, because a distant reader sees the answer as older than it is.
+ */
+function renewalMs({ own, observations }: Address, nowMs: number): number {
+  if (own?.result !== 'healthy') return NEVER;
+  const times = observations.map(({ sinceMs }) => (sinceMs ?? NEVER) + HOP_MS);
+  return Math.max(...times.filter((ms) => ms <= nowMs));
+}
+
+/** The schedule repeats the polls of this monitor's own caches, so these only need an early one. */
+function isUseful({ address: { cache, family, own }, sinceMs }: WantedOpinion): boolean {
+  if (!cache.families.includes(family)) return false;
+  return !isPolledLocally(cache.state) || (own?.sinceMs === null && own.atMs < sinceMs);
+}

@@ -1,0 +1,88 @@
+/** Creates the stages of `Monitoring`, and says where the results of each one go. */
+
+import type { CacheName } from '../common/ids.ts';
+import type { MonitorContext, MonitorParts } from './fleet/context.ts';
+import type { DistributedMode } from './fleet/distributed-mode.ts';
+import { ExtraPolls } from './fleet/extra-polls.ts';
+import { Peering } from './fleet/peering/peering.ts';
+import { DeliveryServiceStates } from './health/delivery-service-states.ts';
+import type { CdnHistory } from './history/cdn-history.ts';
+import type { CauseRecorder } from './history/recording/cause-recorder.ts';
+import { CombinedStates } from './peers/combined-states.ts';
+import { PollProcessor } from './pipeline/poll-processor.ts';
+
+interface Parts extends MonitorParts {
+  readonly distributed: DistributedMode | null;
+  readonly history: CdnHistory;
+  readonly causes: CauseRecorder;
+  notifyPeers(): void;
+}
+
+export const newPolling = (context: MonitorContext, parts: Parts): PollProcessor =>
+  new PollProcessor({
+    ...context,
+    seed: context.self,
+    states: parts.states,
+    statistics: parts.statistics,
+    review: parts.distributed?.review ?? null,
+    notifyPeers: () => parts.notifyPeers(),
+    onError: (message) => context.onError('poll', message),
+    onWarning: (message) => context.logs.for('config').warning(message),
+  });
+
+export const newExtraPolls = (context: MonitorContext, parts: Parts): ExtraPolls =>
+  new ExtraPolls({
+    ...context,
+    gzip: parts.polling.gzip,
+    stalls: parts.stalls,
+    cutOffReason: () => parts.distributed?.cutOffReason ?? null,
+    pathTo: (cache) => parts.distributed?.review?.pathTo(cache),
+    cacheNamed: (cache) => parts.states.get(cache)?.monitored,
+  });
+
+export function newPeering(context: MonitorContext, parts: Parts): Peering {
+  const flagsOf = (cache: CacheName): string => {
+    const { isAvailable, ipv4Available, ipv6Available } = parts.combined.get(cache)?.agreed ?? {};
+    return `${isAvailable} ${ipv4Available} ${ipv6Available}`;
+  };
+  return new Peering({
+    ...context,
+    snapshots: parts.snapshots,
+    seed: `${context.self} peer`,
+    sendsReports: (peer) => parts.distributed !== null && parts.links.sendsReports(peer),
+    onChange: (change, timeMs) => {
+      const caches = parts.distributed === null ? [] : change.caches;
+      const before = caches.map((cache) => flagsOf(cache));
+      parts.combined.peersChanged(change, timeMs);
+      // Older groups may poll any member for the verdicts of the whole group.
+      if (caches.some((cache, index) => flagsOf(cache) !== before[index])) parts.notifyPeers();
+    },
+    onResult: (polled) => {
+      const stays = polled.outcome.kind === 'answer' ? polled.outcome.answer.stays : undefined;
+      if (stays !== undefined) parts.combined.reviewMinimums(polled.endMs, stays);
+      parts.distributed?.memberPolled(polled);
+    },
+    onCaches: (peer, caches, timeMs, sentMs) => {
+      parts.states.adoptHoldsOf(caches);
+      parts.distributed?.memberReported(peer, caches, timeMs, sentMs);
+    },
+    onEtag: (peer, etag, timeMs) => {
+      // In distributed mode, reports have the start and the version.
+      if (parts.distributed === null) parts.causes.starts.receiveEtag(peer, etag, timeMs);
+    },
+    onNews: parts.news.read,
+  });
+}
+
+export function newCombinedStates({ settings, onEvent }: MonitorContext, parts: Parts): CombinedStates {
+  const { statPolling, distributedPolling } = settings().monitor;
+  const { states, statistics, peering, history } = parts;
+  return new CombinedStates({
+    peers: peering.states,
+    deliveryServices: statPolling ? statistics.services : new DeliveryServiceStates(onEvent),
+    isDistributed: distributedPolling,
+    onEvent,
+    onChange: (cache, timeMs) => history.cacheChanged(cache, peering.states.available, timeMs),
+    endHold: (cache, timeMs) => states.endHold(cache, 'overload', timeMs),
+  });
+}
