@@ -1,5 +1,6 @@
 /** The routes from which monitors get each other's verdicts and values. */
 import { FLAGS } from '../fleet/reports/report-format.ts';
+import { MAX_OPINION_REQUESTS } from '../fleet/verdicts/opinion-requests.ts';
 import {
   BUSY,
   flag,
@@ -49,7 +50,7 @@ const reportRequest = named(
           row({ cache: string(), family, ageMs: integer(), lifetimeMs: integer() }),
           'The caches that this monitor should poll too, for a second opinion.',
         ),
-        maxItems: MAX_CHECK_REQUESTS,
+        maxItems: MAX_OPINION_REQUESTS,
       },
       site: about(
         object({

@@ -102,7 +102,7 @@ export class DistributedMode implements GroupNews {
       }, ms);
     const tickVerdicts = (): void => {
       this.verdicts.run({ kind: 'tick' });
-      // The gate must stay open once the waits for checks have ended, because new ones may begin.
+      // The gate must stay open once the waits for second opinions have ended, because new ones may begin.
       this.#options.onProgress();
     };
     this.#timers = [every(TICK_INTERVAL_MS, () => this.#tick()), every(TICK_MS, tickVerdicts)];
@@ -192,7 +192,7 @@ export class DistributedMode implements GroupNews {
 
   /** Returns the result of the last request to a member of another group, if there was one. */
   memberContact(member: MonitorName): PeerContact | undefined {
-    return this.peering.memberContact(member);
+    return this.peering.member(member).contact;
   }
 
   get refusals(): number {

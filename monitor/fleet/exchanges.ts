@@ -31,7 +31,7 @@ export function newExchanges(
     log: logs.for('groups'),
     now: monotonicNow,
     stretch: () => known.stretch,
-    checksOf: (cache) => parts.extraPolls.checksOf(cache),
+    opinionsOf: (cache) => parts.extraPolls.opinionsOf(cache),
     isAnswering: (cache) => known.caches.isAnswering(cache),
   });
   const details = new RemoteDetails({

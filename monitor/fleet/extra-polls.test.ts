@@ -259,7 +259,7 @@ describe('/api/second-opinion', () => {
 
 it('checks give values from the second answer on, until one fails', async (t) => {
   const { extraPolls, farm, send } = await extraPollsOf(t, { loadAverage: 7 });
-  const loadAfterCheck = () => send().then(() => extraPolls.checksOf(edge1)?.health.vitals?.loadAverage);
+  const loadAfterCheck = () => send().then(() => extraPolls.opinionsOf(edge1)?.health.vitals?.loadAverage);
   assert.deepEqual([await loadAfterCheck(), await loadAfterCheck()], [undefined, 7]);
   await farm.update(edge1, { httpStatus: 500 });
   assert.equal(await loadAfterCheck(), undefined);

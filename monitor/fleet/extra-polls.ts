@@ -8,8 +8,7 @@ import { oneStep } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { LocalPolls, type PollResults } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { reasonText } from '../health/status-text.ts';
-import { checkPoll, isGood, type PollEvaluation } from '../health/verdict.ts';
+import type { PollEvaluation } from '../health/verdict.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import { AnswerQueue } from '../pipeline/answer-queue.ts';
 import { parseResult, responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
@@ -17,11 +16,11 @@ import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
 import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/exchange.ts';
-import { isNetworkFailure } from '../poll/fetch-failure.ts';
 import type { GzipGuard } from '../poll/gzip-guard.ts';
 import type { PathTime } from '../poll/path-time.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
+import { answerFor } from './compat/opinion-answer.ts';
 import type { RemotePollResult } from './compat/opinion-format.ts';
 import type { ExtraPollResult } from './verdicts/messages.ts';
 
@@ -31,7 +30,7 @@ export interface ExtraPoll {
   readonly family: Family;
   /** A probe uses a new connection, because a firewall may let old ones through. */
   readonly isProbe: boolean;
-  /** True if the cache is down and fails this monitor's checks, so that one request will do. */
+  /** True if the cache is down and fails this monitor's second opinions, so that one request will do. */
   readonly isKnownDead?: boolean;
   readonly onRetry?: () => void;
 }
@@ -71,7 +70,7 @@ const MIN_TIMEOUT_MS = 500;
 /** A cache is forgotten after this time without a poll. Until then its bandwidth can be computed. */
 const KEPT_MS = 60_000;
 
-/** The results of checks stay current for this long after the next check should have ended. */
+/** Second opinions stay current for this long after the next one should have ended. */
 const CURRENT_MS = 5000;
 
 interface Finished {
@@ -101,14 +100,14 @@ interface PolledCache {
   abandon: () => void;
 }
 
-/** Polls caches outside the schedule: checks, probes, and second opinions for older monitors. */
+/** Polls caches outside the schedule: probes, and second opinions as a deputy or on request. */
 export class ExtraPolls {
-  /** The number of checks and second opinions so far, for metrics. */
+  /** The number of second opinions so far, for metrics. */
   total = 0;
   readonly #options: ExtraPollsOptions;
   readonly #polled = new Map<string, PolledCache>();
-  /** The caches that may have a check in `#polled`. */
-  #checked = new Set<CacheName>();
+  /** The caches that may have a second opinion in `#polled`. */
+  #withOpinions = new Set<CacheName>();
   readonly #shapes = new ShapeMemory(0);
   readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
   readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
@@ -123,15 +122,15 @@ export class ExtraPolls {
     this.#config = config;
   }
 
-  /** Sends a check or a probe, with the timeout of the cache's profile. */
+  /** Sends a second opinion or a probe, with the timeout of the cache's profile. */
   send(
     { cache, family, isProbe, isKnownDead = false, onRetry }: ExtraPoll,
     done: (result: ExtraPollResult | null) => void,
   ): void {
-    const entry = this.#find(isProbe ? 'probe' : 'check', cache, family);
+    const entry = this.#find(isProbe ? 'probe' : 'deputy', cache, family);
     if (typeof entry !== 'string' && !entry.isRunning) {
       if (!isProbe) this.total++;
-      if (!isProbe) this.#checked.add(cache);
+      if (!isProbe) this.#withOpinions.add(cache);
       entry.onRetry = onRetry;
       entry.retries = !isProbe && !isKnownDead;
       this.#poll(entry, entry.target.timeoutMs);
@@ -147,7 +146,7 @@ export class ExtraPolls {
    * polled
    */
   poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string {
-    const entry = this.#options.cutOffReason() ?? this.#find('opinion', cache, family);
+    const entry = this.#options.cutOffReason() ?? this.#find('request', cache, family);
     if (typeof entry === 'string') return entry;
     if (!usesNetwork(entry.probe)) return `this monitor does not poll cache "${cache}" over ${family}`;
     if (!entry.isRunning && monotonicNow() - entry.polledMs > SHARED_MS) {
@@ -155,14 +154,16 @@ export class ExtraPolls {
       this.total++;
       this.#poll(entry, Math.min(entry.target.timeoutMs, Math.max(withinMs, MIN_TIMEOUT_MS)));
     }
-    return entry.finished.then((poll) => poll && opinionOf(entry.monitored, poll));
+    return entry.finished.then(
+      (poll) => poll && answerFor(entry.monitored, poll.evaluation, poll.result.outcome),
+    );
   }
 
-  /** Returns what the checks of a cache measure, or null unless they are current, answered, and enough for a rate. */
-  checksOf(cache: CacheName): PollResults | null {
-    if (!this.#checked.has(cache)) return null;
+  /** Returns what the second opinions of a cache measure, or null unless they are current, answered, and enough for a rate. */
+  opinionsOf(cache: CacheName): PollResults | null {
+    if (!this.#withOpinions.has(cache)) return null;
     for (const family of ['ipv4', 'ipv6']) {
-      const entry = this.#polled.get(`check ${family} ${cache}`);
+      const entry = this.#polled.get(`deputy ${family} ${cache}`);
       if (entry === undefined) continue;
       const { isAnswering, goodPolls, spanMs } = entry.polls.health;
       const isCurrent = monotonicNow() - entry.polledMs < spanMs + entry.target.timeoutMs + CURRENT_MS;
@@ -178,13 +179,13 @@ export class ExtraPolls {
   }
 
   /** Returns the state for polling a cache, or the reason why it cannot be polled. */
-  #find(purpose: 'check' | 'probe' | 'opinion', name: CacheName, family: Family): PolledCache | string {
+  #find(purpose: 'deputy' | 'probe' | 'request', name: CacheName, family: Family): PolledCache | string {
     const config = this.#config;
     const monitored = this.#options.cacheNamed(name);
     if (config === null || monitored === undefined) return `no cache is called "${name}"`;
     const key = `${purpose} ${family} ${name}`;
     const known = this.#polled.get(key);
-    // A snapshot must not cancel the checks that verdicts are waiting for.
+    // A snapshot must not cancel the second opinions that verdicts are waiting for.
     if (known?.config === config || (known?.isRunning && !hasMoved(known.monitored.server, monitored.server)))
       return known;
     this.#forget(key);
@@ -201,7 +202,7 @@ export class ExtraPolls {
       stalls,
       accept: settings.httpPollingFormat,
       // An older monitor does not wait longer for its opinion.
-      path: purpose !== 'opinion' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
+      path: purpose !== 'request' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
       maxBodyBytes: settings.maxBodyBytes,
       keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
       idleMs: KEPT_MS,
@@ -268,7 +269,7 @@ export class ExtraPolls {
   #forgetOld(): void {
     const nowMs = monotonicNow();
     for (const [key, { polledMs }] of this.#polled) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
-    this.#checked = new Set([...this.#polled.values()].map(({ monitored }) => monitored.name));
+    this.#withOpinions = new Set([...this.#polled.values()].map(({ monitored }) => monitored.name));
   }
 }
 
@@ -282,13 +283,3 @@ const extraPollResult = ({ evaluation, result, endMs }: Finished): ExtraPollResu
   response: responseOf(result),
   durationMs: result.durationMs,
 });
-
-function opinionOf(
-  monitored: MonitoredCache,
-  { evaluation, result: { outcome } }: Finished,
-): RemotePollResult {
-  if (outcome.kind === 'failure')
-    return { isReached: !isNetworkFailure(outcome.failure), isHealthy: false, reason: outcome.failure.text };
-  const cause = checkPoll(monitored, evaluation);
-  return { isReached: true, isHealthy: isGood(cause), reason: reasonText(cause) };
-}

@@ -10,7 +10,7 @@ import type { Knowledge } from './verdicts/knowledge.ts';
 
 interface GroupsState {
   readonly known: Pick<Knowledge, 'unreachableCachegroups'>;
-  readonly peering: Pick<GroupPeering, 'isReachable' | 'lastAnswerMs' | 'memberLastAnswerMs'>;
+  readonly peering: Pick<GroupPeering, 'isReachable' | 'lastAnswerMs' | 'member'>;
   readonly ownership: { readonly liveness: Pick<MemberLiveness, 'isLive' | 'lastSeenMs'> };
   readonly sources: Pick<AssignmentSources, 'lastRefusal'>;
 }
@@ -28,7 +28,7 @@ export function groupsView(
   const memberView = ({ name, host, port }: GroupMember, isOwn: boolean): MemberView => {
     if (name === self) return { name, host, port, self: true, live: true, lastSeenMs: nowMs };
     const live = isOwn ? liveness.isLive(name) : links.isAnswering(name);
-    const lastSeenMs = isOwn ? liveness.lastSeenMs(name) : peering.memberLastAnswerMs(name);
+    const lastSeenMs = isOwn ? liveness.lastSeenMs(name) : (peering.member(name).lastAnswerMs ?? null);
     return { name, host, port, self: false, live, lastSeenMs };
   };
   const groups = document.groups.map(({ name, cachegroups, members, isSite }): GroupView => {

@@ -39,7 +39,7 @@ const view = groupsView(
     peering: {
       isReachable: () => true,
       lastAnswerMs: () => NOW_MS - 500,
-      memberLastAnswerMs: () => NOW_MS - 2000,
+      member: () => ({ lastAnswerMs: NOW_MS - 2000 }),
     },
     ownership: { liveness: { isLive: () => false, lastSeenMs: () => NOW_MS - 2000 } },
     sources: { lastRefusal: { source: 'configmap', reason: 'too old', timeMs: Date.UTC(2026, 0, 2) } },

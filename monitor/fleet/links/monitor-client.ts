@@ -110,7 +110,7 @@ export class MonitorClient {
     return linesOf(body, options.onChunk ?? (() => {}));
   }
 
-  /** Returns the client for a monitor's endless stream of announcements. */
+  /** Returns the client for a monitor's endless stream of notifications. */
   listenerFor(url: string): Getter {
     return this.#pools.listeners.for(url);
   }

@@ -12,7 +12,7 @@ export interface Neglect {
   readonly addresses: readonly Address[];
   /** True if the owner has lost its path to any of them. */
   readonly isPathLost: boolean;
-  /** True if only checks keep any of them in service. In a handover, the old owner polls them. */
+  /** True if only second opinions keep any of them in service. In a handover, the old owner polls them. */
   readonly lacksPoller: boolean;
 }
 

@@ -54,7 +54,7 @@ export class Takeovers {
   readonly #sites = new UnreachableGroups({ countsEarlierSilence: true });
   /** The time since which only other groups have had answers from some cache of each cachegroup. */
   #neglectedMs = new Map<CachegroupName, number>();
-  /** The last time at which only checks kept such a cache in service. */
+  /** The last time at which only second opinions kept such a cache in service. */
   readonly #unpolledMs = new Map<CachegroupName, number>();
   #current: ReadonlyMap<CachegroupName, Takeover> = new Map();
 

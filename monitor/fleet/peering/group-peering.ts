@@ -53,6 +53,16 @@ export interface GroupPeeringOptions {
   readonly onFault: (error: unknown) => void;
 }
 
+interface MemberRecord {
+  /** The result of the last request, and its failure if that was a request for a report. */
+  contact?: PeerContact;
+  failure?: ReportFailure | null;
+  /** In ms since the epoch. */
+  lastAnswerMs?: number;
+  /** The cursor of its last report, and the groups that it was asked to relay. */
+  report?: { cursor: number; cursorOf: string | undefined; relay: readonly GroupName[] } | undefined;
+}
+
 /** Polls members of the other groups, and keeps what each group reports. */
 export class GroupPeering {
   readonly states: PeerStates<GroupName>;
@@ -60,17 +70,10 @@ export class GroupPeering {
   readonly #poller: GroupPoller;
   /** Allows one warning per reason until a monitor answers. */
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
-  /** The last answers of groups and their members, in ms since the epoch. */
-  readonly #lastAnswerMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
-  readonly #contacts = new Map<MonitorName, PeerContact>();
-  /** The members whose last request for a report has failed. */
-  readonly #failures = new Map<MonitorName, ReportFailure>();
+  readonly #members = new Map<MonitorName, MemberRecord>();
   readonly #relays = new Relays();
-  /** The cursor of each member's last report, and the groups that it was asked to relay. */
-  readonly #fetched = new Map<
-    MonitorName,
-    { readonly cursor: number; readonly cursorOf: string | undefined; readonly relay: readonly GroupName[] }
-  >();
+  /** The last answer of each group, in ms since the epoch. */
+  readonly #lastAnswerMs = new Map<GroupName, number>();
   /** The start of the first request to each group that has had no response since. */
   readonly #askedMs = new Map<GroupName, number>();
   /** The last request for all paths that each group, or each member of this one, has answered. */
@@ -126,14 +129,9 @@ export class GroupPeering {
         ...members.map((one) => one.name),
       ]),
     );
-    keepOnly(this.#lastAnswerMs.groups, names);
-    keepOnly(this.#lastAnswerMs.members, names);
-    keepOnly(this.#contacts, names);
-    keepOnly(this.#failures, names);
-    keepOnly(this.#fetched, names);
-    keepOnly(this.#askedMs, names);
+    for (const map of [this.#members, this.#lastAnswerMs, this.#askedMs, this.#pathsMs])
+      keepOnly<string, unknown>(map, names);
     this.#relays.keepOnly(names);
-    keepOnly(this.#pathsMs, names);
     this.#options.links.apply(own === null ? groups : [...groups, own], own?.name);
     this.#poller.apply(options);
     const linked = this.#options.links.all.flatMap(({ group, kind }) => (kind === 'member' ? [] : group));
@@ -159,27 +157,17 @@ export class GroupPeering {
     return names && `some groups not asked yet: ${names}`;
   }
 
-  /** Returns the time of a member's last answer in ms since the epoch, or null if there was none. */
-  memberLastAnswerMs(member: MonitorName): number | null {
-    return this.#lastAnswerMs.members.get(member) ?? null;
-  }
-
-  /** Returns the result of the last request to a member, if there was one. */
-  memberContact(member: MonitorName): PeerContact | undefined {
-    return this.#contacts.get(member);
+  member(name: MonitorName): Readonly<MemberRecord> {
+    return this.#members.get(name) ?? {};
   }
 
   isReachable(group: GroupName): boolean {
     return this.states.get(group)?.isAvailable === true;
   }
 
-  lastFailure(member: MonitorName): ReportFailure | null {
-    return this.#failures.get(member) ?? null;
-  }
-
   /** Returns the time of a group's last answer in ms since the epoch, or null if there was none. */
   lastAnswerMs(group: GroupName): number | null {
-    return this.#lastAnswerMs.groups.get(group) ?? null;
+    return this.#lastAnswerMs.get(group) ?? null;
   }
 
   stop(): void {
@@ -196,11 +184,12 @@ export class GroupPeering {
     const timeoutMs = verdicts.known.stretch * this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
     const fetch = (request: Partial<ReportRequest>): Promise<ReportOutcome> =>
       fetchReport(links.client, url, request, { cdn: verdicts.known.config.cdn, site }, timeoutMs);
+    const record = getOrCreate(this.#members, name, (): MemberRecord => ({}));
     // An older monitor logs each request, so it only ever gets this short one.
-    const test = this.#fetched.has(name) || site !== undefined ? null : await fetch({ isWhole: false });
+    const test = record.report || site !== undefined ? null : await fetch({ isWhole: false });
     if (test?.kind === 'failure') return test;
     const relay = this.#relays.choose(group, this.#unheardGroups());
-    const last = this.#fetched.get(name);
+    const last = record.report;
     const hasNewRelay = relay.some((other) => !last?.relay.includes(other));
     const isWhole = !isEarly || last === undefined || hasNewRelay;
     const nowMs = monotonicNow();
@@ -214,11 +203,11 @@ export class GroupPeering {
       const { reached = [], cursor, site: from } = outcome.report;
       this.#relays.record(group, relay, reached);
       if (wantsPaths) this.#pathsMs.set(source, nowMs);
-      this.#fetched.set(name, { cursor, cursorOf: from?.monitor, relay });
+      record.report = { cursor, cursorOf: from?.monitor, relay };
     } else if (outcome.isUnknownRoute) {
       // A proxy may have sent one error page, so only the test decides that a monitor is older.
-      if (this.#fetched.delete(name)) return this.#fetchReport(group, member, isEarly);
-      return { ...outcome, isUnknownRoute: false };
+      record.report = undefined;
+      return last ? this.#fetchReport(group, member, isEarly) : { ...outcome, isUnknownRoute: false };
     }
     return outcome;
   }
@@ -240,7 +229,7 @@ export class GroupPeering {
     const failing = this.states.sorted.flatMap(({ name, error }) =>
       error !== null || isOverdue(name) ? name : [],
     );
-    const isFailing = ({ name }: { name: MonitorName }): boolean => this.#contacts.get(name)?.error != null;
+    const isFailing = ({ name }: { name: MonitorName }): boolean => this.member(name).contact?.error != null;
     return this.#own?.members.some(isFailing) === true ? [...failing, this.#own.name] : failing;
   }
 
@@ -253,9 +242,10 @@ export class GroupPeering {
     // The balancer of a dead site responds with 503 too.
     if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(result.url))
       this.#options.verdicts.run({ kind: 'starting', group });
-    this.#noteContact(member, error, endMs);
-    if ('isUnknownRoute' in outcome) this.#failures.set(member, outcome);
-    else this.#failures.delete(member);
+    const record = getOrCreate(this.#members, member, (): MemberRecord => ({}));
+    const hasChanged = (record.contact?.error === null) !== (error === null);
+    record.contact = { error, since: sinceAfter(record.contact?.since ?? null, hasChanged, endMs) };
+    record.failure = 'isUnknownRoute' in outcome ? outcome : null;
     if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
     // One failed member does not make its group unreachable while there is another member to try. An
     // unreadable answer does not either: the last answer of another member counts until it expires.
@@ -272,8 +262,8 @@ export class GroupPeering {
     if (error !== null || group === this.#own?.name) return;
     if (this.#throttle.reset(group))
       this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
-    this.#lastAnswerMs.members.set(member, endMs);
-    this.#lastAnswerMs.groups.set(group, endMs);
+    record.lastAnswerMs = endMs;
+    this.#lastAnswerMs.set(group, endMs);
     this.#options.onAnswer(group, known, endMs);
   }
 
@@ -293,24 +283,18 @@ export class GroupPeering {
     }
     const reported = reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
     const caches = new Map<CacheName, PeerOpinion>();
-    const opinions = new Map<Observation, PeerOpinion>();
+    const shared = new Map<Observation, PeerOpinion>();
     const known: CacheName[] = [];
     for (const [cache, { isKnown, best }] of reported) {
       if (outcome.isWhole)
         caches.set(
           cache,
-          getOrCreate(opinions, best, () => opinionOf(best)),
+          getOrCreate(shared, best, () => peerVerdictOf(best)),
         );
       if (isKnown) known.push(cache);
     }
     const answer = { ...NO_ANSWER, caches };
     return { polled: { peer: group, ...times, outcome: { kind: 'answer', answer } }, known };
-  }
-
-  #noteContact(member: MonitorName, error: string | null, timeMs: number): void {
-    const before = this.#contacts.get(member);
-    const hasChanged = (before?.error === null) !== (error === null);
-    this.#contacts.set(member, { error, since: sinceAfter(before?.since ?? null, hasChanged, timeMs) });
   }
 
   #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {
@@ -323,7 +307,7 @@ export class GroupPeering {
 }
 
 /** Returns a poll as `/publish/DistributedPeerStates` shows it. */
-function opinionOf({ result, verdict, lastPollMs }: Observation): PeerOpinion {
+function peerVerdictOf({ result, verdict, lastPollMs }: Observation): PeerOpinion {
   const cause = result === 'failed' ? described(`REPORTED - ${statusText(verdict)}`) : verdict.cause;
   return { ...verdict, cause, lastPollMs };
 }

@@ -60,18 +60,14 @@ export class Peering {
   readonly states: PeerStates<MonitorName>;
   readonly #quorum = new Quorum();
   readonly #poller: PeerPoller;
-  readonly #onChange: PeeringOptions['onChange'];
-  readonly #onResult: PeeringOptions['onResult'];
-  readonly #onCaches: PeeringOptions['onCaches'];
+  readonly #options: PeeringOptions;
   readonly #fitted: (answer: PeerAnswer, peer: MonitorName) => PeerAnswer;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(options: PeeringOptions) {
-    const { userAgent, seed, sendsReports, onEvent, onChange, onResult, onCaches, onEtag, onFault } = options;
+    const { userAgent, seed, sendsReports, onEvent, onEtag, onFault } = options;
     this.states = new PeerStates(PEERS, onEvent);
-    this.#onChange = onChange;
-    this.#onResult = onResult;
-    this.#onCaches = onCaches;
+    this.#options = options;
     this.#fitted = (answer, peer) => withNamesHere(answer, options.snapshots?.namesOf(peer) ?? null);
     const client = new HttpClient(LISTENER_TIMEOUTS);
     this.#poller = new PeerPoller({
@@ -108,7 +104,7 @@ export class Peering {
 
   /** Drops the verdicts of peers that are about an address or port that a cache has left. */
   dropOutdated(): void {
-    this.#onChange(this.states.revise(this.#fitted), Date.now());
+    this.#options.onChange(this.states.revise(this.#fitted), Date.now());
   }
 
   /** Returns the reason why the combined states must not be served, or null if there is a quorum. */
@@ -141,17 +137,17 @@ export class Peering {
     let polled = parsePeerPoll(peer, url, { ...result, monotonicMs: monotonicNow() });
     if (polled.outcome.kind === 'answer')
       polled = { ...polled, outcome: { kind: 'answer', answer: this.#fitted(polled.outcome.answer, peer) } };
-    this.#onChange(this.states.record(polled), polled.endMs);
+    this.#options.onChange(this.states.record(polled), polled.endMs);
     this.#observe(monotonicNow());
     // A peer that has stopped polling still answers, but its answer does not count (D154).
     const reason = polled.outcome.kind === 'answer' ? (this.states.get(peer)?.error ?? null) : null;
-    this.#onResult(reason === null ? polled : { ...polled, outcome: { kind: 'error', reason } });
+    this.#options.onResult(reason === null ? polled : { ...polled, outcome: { kind: 'error', reason } });
     if (polled.outcome.kind === 'error' || reason !== null) {
       if (result.outcome.kind === 'answer') this.#poller.reconnect(peer);
       return;
     }
     const sentMs = polled.monotonicMs - result.durationMs;
-    this.#onCaches?.(peer, polled.outcome.answer.caches, polled.endMs, sentMs);
+    this.#options.onCaches?.(peer, polled.outcome.answer.caches, polled.endMs, sentMs);
   }
 
   /** Drops the answers of peers that are too old. */
@@ -159,7 +155,7 @@ export class Peering {
     const nowMs = Date.now();
     const monotonicNowMs = monotonicNow();
     const change = this.states.expire(monotonicNowMs, nowMs);
-    if (change.caches.length + change.deliveryServices.length > 0) this.#onChange(change, nowMs);
+    if (change.caches.length + change.deliveryServices.length > 0) this.#options.onChange(change, nowMs);
     this.#observe(monotonicNowMs);
   }
 

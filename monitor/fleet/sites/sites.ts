@@ -93,9 +93,9 @@ export class Sites {
         split: news.splitOf(group, monotonicNow())?.hash ?? null,
       };
     // After a change of its URLs, the last failure is that of an old one.
-    const isAsked = lastMs !== null && urls.some((url) => groups.memberContact(url) !== undefined);
+    const isAsked = lastMs !== null && urls.some((url) => groups.member(url).contact !== undefined);
     if (!isAsked) return { ...known, state: 'unknown', error: null, split: null };
-    const failures = urls.flatMap((url) => groups.lastFailure(url) ?? []);
+    const failures = urls.flatMap((url) => groups.member(url).failure ?? []);
     const { failure, isCertificate } = failures.find((one) => one.isCertificate) ?? failures[0] ?? {};
     const error = failure?.text ?? 'its last answer is too old';
     return { ...known, state: isCertificate ? 'certificate' : 'unreachable', error, split: null };

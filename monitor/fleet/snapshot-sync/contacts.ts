@@ -51,7 +51,7 @@ export interface ContactsConfig {
 
 /** Asks one member of each link for the state of its snapshot. Older members pass nothing on, so it asks all of those. */
 export class Contacts {
-  /** The member that speaks for each link, and all older ones. */
+  /** One member of each link, and all older ones. */
   current: readonly Contact[] = [];
   readonly #options: ContactsOptions;
   #byName = new Map<string, Contact>();
@@ -72,7 +72,7 @@ export class Contacts {
     this.#config = config;
     this.#byLink = config.links.map((members) => members.map(contactOf));
     this.#byName = new Map(this.#byLink.flat().map((one) => [one.name, one]));
-    this.#chooseSpeakers();
+    this.#chooseCurrent();
   }
 
   get(monitor: string): Contact | undefined {
@@ -88,19 +88,19 @@ export class Contacts {
         this.#ask(contact, nowMs).catch(onFault);
   }
 
-  /** A speaker stays while it answers. Otherwise each of the other members gets its turn. */
-  #chooseSpeakers(): void {
+  /** The chosen member stays while it answers. Otherwise each of the other members gets its turn. */
+  #chooseCurrent(): void {
     this.current = this.#byLink.flatMap((members) => {
-      const newer = members.filter((one) => !this.#isOlder(one)).sort((a, b) => a.askedMs - b.askedMs);
-      const speaker =
+      const newer = members.filter((one) => !this.#lacksRoute(one)).sort((a, b) => a.askedMs - b.askedMs);
+      const chosen =
         newer.findLast(({ outcome }) => outcome === 'answered') ??
         newer.find((one) => one.isRunning) ??
         newer[0];
-      return members.filter((one) => one === speaker || !newer.includes(one));
+      return members.filter((one) => one === chosen || !newer.includes(one));
     });
   }
 
-  #isOlder({ url }: Contact): boolean {
+  #lacksRoute({ url }: Contact): boolean {
     return this.#options.links.missing.has(url, SNAPSHOT_STATE_ROUTE);
   }
 
@@ -117,14 +117,14 @@ export class Contacts {
     contact.outcome = state !== null ? 'answered' : result === 'failed' ? result : 'unknown';
     if (contact.outcome === 'unknown') contact.provenId = undefined;
     if (state !== null) this.#store(contact, state, nowMs);
-    this.#chooseSpeakers();
+    this.#chooseCurrent();
     this.#options.onResult(state, request, nowMs);
   }
 
   #store(contact: Contact, state: SnapshotState, nowMs: number): void {
     if (state.id !== (contact.state ?? state).id) contact.changedMs = nowMs;
     const isRecent = nowMs < (contact.changedMs ?? Number.NEGATIVE_INFINITY) + this.#config.olderMoveMs;
-    const isMoving = this.#isOlder(contact) ? isRecent : state.isMoving;
+    const isMoving = this.#lacksRoute(contact) ? isRecent : state.isMoving;
     contact.state = { ...state, isMoving, caches: undefined, endpoints: undefined };
     if (!isMoving) contact.provenId = state.id;
   }

@@ -79,7 +79,7 @@ export class SnapshotSync implements OtherSnapshots {
     this.#contacts = new Contacts({
       ...options,
       pauseMs: (contact) => this.#pauseMs(contact),
-      request: (contact) => this.#request(contact),
+      request: (contact) => this.#startRequest(contact),
       onResult: (state, request, sentMs) => {
         if (request.since !== undefined) this.#isFetchingCaches = false;
         if (state !== null) this.#receive(state, request, sentMs);
@@ -191,7 +191,7 @@ export class SnapshotSync implements OtherSnapshots {
   /** Answers a request to `/api/snapshot-state`. Returns null until there is a plan. */
   state({ id, trial, news, since, copy }: StateRequest): SnapshotState | null {
     if (this.id === '') return null;
-    if (news !== undefined && news !== this.#ownNews && this.#isNews(news)) this.#hurry();
+    if (news !== undefined && news !== this.#ownNews && this.#remember(news)) this.#hurry();
     return {
       ...{ version: 1, cdn: this.#cdn, monitor: this.#options.self, id: this.id },
       changedDate: this.#files === null ? this.#caches.changedDate : 0,
@@ -225,7 +225,7 @@ export class SnapshotSync implements OtherSnapshots {
       : PAUSES_MS.calm;
   }
 
-  #request({ state, outcome }: Contact): StateRequest {
+  #startRequest({ state, outcome }: Contact): StateRequest {
     const isOverdue = clock.now() >= (this.#behindSinceMs ?? Number.POSITIVE_INFINITY) + this.#fetchMs;
     const wantsCaches =
       isOverdue && !this.#isFetchingCaches && outcome === 'answered' && this.#isAhead(state);
@@ -320,10 +320,11 @@ export class SnapshotSync implements OtherSnapshots {
   }
 
   #fetchOnce(reason: string): void {
-    if (this.#isNews(reason)) this.#options.fetchSnapshot();
+    if (this.#remember(reason)) this.#options.fetchSnapshot();
   }
 
-  #isNews(news: string): boolean {
+  /** Returns false if it was remembered already. */
+  #remember(news: string): boolean {
     if (this.#seenNews.size >= MAX_REMEMBERED_NEWS) this.#seenNews.clear();
     return this.#seenNews.size < this.#seenNews.add(news).size;
   }

@@ -33,8 +33,8 @@ export interface ValuesExchangeOptions {
   readonly links: Links;
   readonly isDeveloperMonitor: boolean;
   readonly states: { readonly sorted: readonly CacheState[]; get(cache: CacheName): CacheState | undefined };
-  /** Returns the current results of this monitor's checks of a cache, if they are answered. */
-  readonly checksOf: (cache: CacheName) => PollResults | null;
+  /** Returns the current results of this monitor's second opinions of a cache, if they are answered. */
+  readonly opinionsOf: (cache: CacheName) => PollResults | null;
   /** Returns true if any monitor gets answers from a cache. This news is faster than the values. */
   readonly isAnswering: (cache: CacheName) => boolean;
   readonly log: Pick<Log, 'warning'>;
@@ -84,7 +84,7 @@ export class ValuesExchange {
   revision = 0;
   readonly #options: ValuesExchangeOptions;
   readonly #received = new ReceivedValues();
-  readonly #checked = new ReceivedValues();
+  readonly #fromDeputies = new ReceivedValues();
   readonly #polled = new Map<Link, Polled>();
   /** The errors of the monitors whose last request has failed, by URL. */
   readonly #failures = new Map<string, unknown>();
@@ -113,7 +113,7 @@ export class ValuesExchange {
         rounds: 0,
         isRunning: false,
       }));
-    for (const rows of [this.#received, this.#checked])
+    for (const rows of [this.#received, this.#fromDeputies])
       rows.keepOnly({ has: (cache) => states.get(cache) !== undefined });
   }
 
@@ -144,17 +144,17 @@ export class ValuesExchange {
     return this.#received.valuesOf(cache, this.#oldestMs);
   }
 
-  /** Returns the values of a monitor that reaches a cache: from another one's polls, or else from checks. */
+  /** Returns the values of a monitor that reaches a cache: from another one's polls, or else from second opinions. */
   substituteOf(cache: CacheName): Substitute | null {
-    const { self, checksOf, isAnswering } = this.#options;
+    const { self, opinionsOf, isAnswering } = this.#options;
     if (!isAnswering(cache)) return null;
     const polled = this.#received.current(cache, this.#oldestMs);
     if (polled !== null && isAnswered(polled.values))
       return { values: polled.values, monitor: polled.origin.monitor };
-    const polls = checksOf(cache);
+    const polls = opinionsOf(cache);
     if (polls !== null) return { values: ownValues({ polls }), monitor: self };
-    const checked = this.#checked.current(cache, this.#oldestMs);
-    return checked && { values: checked.values, monitor: checked.origin.monitor };
+    const opinion = this.#fromDeputies.current(cache, this.#oldestMs);
+    return opinion && { values: opinion.values, monitor: opinion.origin.monitor };
   }
 
   /** Returns the monitor that has measured the current values of a cache, if another one has. */
@@ -203,7 +203,7 @@ export class ValuesExchange {
           : scope.kind === 'all';
     const [nowMs, oldestMs] = [this.#options.now(), this.#oldestMs];
     const origin = { ...self, takenMs: nowMs, isCheck: false };
-    const checkOrigin = { ...origin, isCheck: true };
+    const deputyOrigin = { ...origin, isCheck: true };
     const hasOwn = scope.kind === 'own' || isWanted(self);
     const rows: ValuesRow[] = [];
     for (const state of this.#options.states.sorted) {
@@ -218,10 +218,10 @@ export class ValuesExchange {
           origin,
         });
       else if (other !== null) rows.push(other);
-      const polls = hasOwn ? this.#options.checksOf(cache) : null;
-      const checked = this.#checked.current(cache, oldestMs);
-      if (polls !== null) rows.push({ cache, values: ownValues({ polls }), origin: checkOrigin });
-      else if (checked !== null && isWanted(checked.origin)) rows.push(checked);
+      const polls = hasOwn ? this.#options.opinionsOf(cache) : null;
+      const opinion = this.#fromDeputies.current(cache, oldestMs);
+      if (polls !== null) rows.push({ cache, values: ownValues({ polls }), origin: deputyOrigin });
+      else if (opinion !== null && isWanted(opinion.origin)) rows.push(opinion);
     }
     return writeValues(this.#plan.document.cdn, rows, knownHash, nowMs);
   }
@@ -284,7 +284,7 @@ export class ValuesExchange {
       polled.via = rows.length > 0 ? url : null;
       const oldestMs = this.#oldestMs;
       for (const row of rows) {
-        const store = row.origin.isCheck ? this.#checked : this.#received;
+        const store = row.origin.isCheck ? this.#fromDeputies : this.#received;
         if (states.get(row.cache) !== undefined) store.record(row, link.name, url, oldestMs);
       }
       return rows.length;

@@ -69,7 +69,7 @@ class TrackedAddress {
   own: Observation | null = null;
   /** The time of the last answer that any monitor got, unless it is undated. */
   answeredMs = NEVER;
-  /** The time of the latest check by any monitor, or the last time at which probes replaced them. */
+  /** The time of the latest second opinion by any monitor, or the last time at which probes replaced them. */
   opinionMs = NEVER;
   /** The time of the last change in `observations`. */
   changedMs = NEVER;
@@ -205,7 +205,7 @@ class TrackedAddress {
     }
   }
 
-  /** Checks cover both IP families. So a wait for the other family also counts, if this one has been silent since. */
+  /** Deputies poll both IP families. So a wait for the other family also counts, if this one has been silent since. */
   startDoubt(waitMs: number, nowMs: number): void {
     const answeredMs = Math.max(
       this.answeredMs,
@@ -247,7 +247,7 @@ class TrackedAddress {
     this.deadlineMs = NEVER;
   }
 
-  /** Returns true while checks are awaited. An owner's undated failure takes the cache down before them. */
+  /** Returns true while second opinions are awaited. An owner's undated failure takes the cache down before them. */
   isWaiting(nowMs: number): boolean {
     const { row, by } = this.decision;
     return nowMs < this.deadlineMs && (row !== 'down' || by?.isUndated === true);

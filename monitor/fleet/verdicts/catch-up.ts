@@ -16,7 +16,7 @@ export class CatchUp {
     if (!this.isRunning(caches, nowMs)) this.#untilMs = NEVER;
   }
 
-  /** It also waits for the checks of last states, which may be from before the outage. */
+  /** It also waits for the second opinions of last states, which may be from before the outage. */
   isRunning(caches: ObservedCaches, nowMs: number): boolean {
     return this.#untilMs > NEVER && (nowMs < this.#untilMs || caches.awaitsOpinions(this.#untilMs));
   }

@@ -39,7 +39,7 @@ export class DeadCachegroups {
     const failure = this.#sampleFor(address);
     if (failure === null) return Number.POSITIVE_INFINITY;
     if (address.observations.some((one) => one.isScheduled && one.isConfirmed)) return NEVER;
-    // Errors come back faster than answers, so a cache that has failed no poller gets the time for two checks.
+    // Errors come back faster than answers, so a cache that has failed no poller gets the time for two polls.
     return (failure.sinceMs ?? failure.atMs) + 2 * address.cache.timeoutMs;
   }
 

@@ -1,4 +1,4 @@
-/** Chooses the few monitors that check a cache when its pollers fail. See "A second opinion" in docs/distributed.md. */
+/** Chooses the few monitors that poll a cache when its pollers fail. See "A second opinion" in docs/distributed.md. */
 
 import { getOrCreate } from '../../../common/maps.ts';
 import { stableHash } from '../../../common/strings.ts';
@@ -10,10 +10,10 @@ import { placeOf } from './places.ts';
 import type { Records } from './records.ts';
 import { JITTER_MS, networkToleranceMs } from './timing.ts';
 
-/** The number of monitors that check one cache, whatever the size of the fleet. */
+/** The number of monitors that poll one cache, whatever the size of the fleet. */
 export const DEPUTIES = 3;
 
-/** Monitors that know the same choose the same deputies. Where they do not, a cache gets a few more checks. */
+/** Monitors that know the same choose the same deputies. Where they do not, a cache gets a few more polls. */
 export class Deputies {
   readonly #known: Records;
   /** The monitors in the order in which they become deputies, per path. */
@@ -43,7 +43,7 @@ export class Deputies {
   }
 
   /** Returns true for the one member of each group that keeps probing a failing cachegroup. */
-  keepsSampling(monitor: Observer, address: Address): boolean {
+  keepsProbing(monitor: Observer, address: Address): boolean {
     return this.#rankedFor(address).find(({ group }) => group === monitor.group) === monitor;
   }
 
@@ -100,8 +100,8 @@ const byRank = (a: Rank, b: Rank): number =>
   a.reach - b.reach || a.turn - b.turn || a.distance - b.distance || a.hash - b.hash;
 
 /**
- * Returns true if all checks but one have failed, from monitors that reach the rest of the cachegroup. During a
- * handover, two groups poll. Their polls count as checks, except those of the group with more failures.
+ * Returns true if all deputies but one have failed, although they reach the rest of the cachegroup. During a
+ * handover, two groups poll. Their polls count too, except those of the group with more failures.
  */
 export function haveMostDeputiesFailed({
   observations,
@@ -117,7 +117,7 @@ export function haveMostDeputiesFailed({
 
 /**
  * Returns the time since which the pollers of a failing cache have had no answer from its whole cachegroup, or
- * null if they have had one. If it has no poller, its checkers count.
+ * null if they have had one. If it has no poller, its deputies count.
  */
 export function silentSinceMs(address: Address): number | null {
   const { observations, path, cache } = address;

@@ -23,7 +23,7 @@ export interface Observer {
   isStarting: boolean;
   /** True if it takes over the cachegroups for which it is chosen. */
   takesOver: boolean;
-  /** The last time at which it was short of CPU, or had checks that could not start yet. */
+  /** The last time at which it was short of CPU, or had second opinions that could not start yet. */
   busyMs: number;
   /** Keyed by `pathKey`. */
   readonly paths: Map<string, Path>;
@@ -46,13 +46,13 @@ export interface Observation {
   readonly result: 'healthy' | 'unhealthy' | 'failed';
   /** The verdict from this poll, as if the cache were REPORTED. The status text of a failure is only the error. */
   readonly verdict: Verdict;
-  /** True for a scheduled poll, false for a check. The first polls of a new poller count as checks. */
+  /** True for a scheduled poll, false for a second opinion. The first polls of a new poller count as such. */
   readonly isScheduled: boolean;
   /** True if `atMs` only says when the result was read. The poll may be an interval older. */
   readonly isUndated?: boolean;
   /** True for a finished verdict instead of a poll. It has its final text, and may repeat that of another monitor. */
   readonly isVerdict?: boolean;
-  /** What a scheduled poll cannot measure yet. Normally absent. A check lacks all measurements. */
+  /** What a scheduled poll cannot measure yet. Normally absent. A second opinion lacks all measurements. */
   readonly lacks?: readonly Measurement[] | undefined;
   /** True if the observer polls the other IP family too. Otherwise its verdict also says how that family follows. */
   readonly pollsBoth?: boolean | undefined;

@@ -74,7 +74,7 @@ export class ObservedCaches {
     return addresses.some(({ decision: { by } }) => by !== null && isAnswer(by));
   }
 
-  /** Returns true if checks have found a cache dead, and no poller is left to say that its traffic has ended. */
+  /** Returns true if deputies have found a cache dead, and no poller is left to say that its traffic has ended. */
   hasDiedUnpolled(name: CacheName): boolean {
     const addresses = this.#addressesOf(name);
     return (
@@ -165,7 +165,7 @@ export class ObservedCaches {
     return cache;
   }
 
-  /** Returns true if a wait for checks that began by this time still keeps a last state. */
+  /** Returns true if a wait for second opinions that began by this time still keeps a last state. */
   awaitsOpinions(beganByMs: number): boolean {
     for (const { decision, doubtMs } of this.doubts)
       if (decision.row === 'waiting' && (doubtMs ?? NEVER) <= beganByMs) return true;

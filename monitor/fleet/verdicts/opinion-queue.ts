@@ -6,15 +6,15 @@ import type { Records } from './records.ts';
 /** An address that should be polled outside the schedule. */
 export interface WantedOpinion {
   readonly address: Address;
-  /** A check that began before this time is too old. */
+  /** A poll that began before this time is too old. */
   readonly sinceMs: number;
   /** True if it is also polled once per interval. */
   readonly isRepeated: boolean;
-  /** True if the check will probably fail, so that others come first. */
+  /** True if the poll will probably fail, so that others come first. */
   readonly isFutile?: boolean;
 }
 
-/** Schedules the checks by one monitor or group, within a limit on how many run at a time. */
+/** Schedules the second opinions of one monitor or group, within a limit on how many run at a time. */
 export class OpinionQueue {
   readonly #startedMs = new WeakMap<Address, number>();
   readonly #running = new Set<Address>();
@@ -23,17 +23,17 @@ export class OpinionQueue {
     this.#running.delete(address);
   }
 
-  /** Makes the next check of an address urgent. */
+  /** Makes the next poll of an address urgent. */
   repeat(address: Address): void {
     this.#startedMs.delete(address);
   }
 
   /**
-   * Starts the checks that are due: first those for new doubts, then the oldest.
+   * Starts the polls that are due: first those for new doubts, then the oldest.
    *
    * @param maxRunning half of them are kept for new doubts, because polls of dead caches take their whole timeout
    * @param start must lead to a call of `end`
-   * @returns true if the check for a new doubt has to wait
+   * @returns true if the poll for a new doubt has to wait
    */
   run(
     wanted: Iterable<WantedOpinion>,

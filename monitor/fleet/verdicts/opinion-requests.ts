@@ -19,13 +19,13 @@ type Known = Records & { readonly network: OwnNetwork; readonly deputies: Deputi
 
 interface Received {
   readonly sinceMs: number;
-  /** Until this time a report may still bring the failure, and leave the check to the deputies. */
+  /** Until this time a report may still bring the failure, and leave the poll to the deputies. */
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
 /**
- * The checks that monitors ask of each other. A monitor normally sees a failure in a report and polls
+ * The second opinions that monitors ask of each other. A monitor normally sees a failure in a report and polls
  * the cache unasked. Requests are for one that can be polled, but cannot connect to the others.
  */
 export class OpinionRequests {
@@ -70,7 +70,7 @@ export class OpinionRequests {
     return isNews;
   }
 
-  /** Returns the checks that others want, except of caches whose owner has had an answer since. */
+  /** Returns the second opinions that others want, except of caches whose owner has had an answer since. */
   *wanted(): Iterable<WantedOpinion> {
     const { nowMs } = this.#known;
     for (const [address, { sinceMs, fromMs }] of this.#received) {

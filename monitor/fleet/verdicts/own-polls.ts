@@ -221,7 +221,7 @@ export class OwnPolls {
       (one) => cache.families.includes(one.family) && !this.#failures.has(one) && mayBeUp(one),
     );
     const unsure = cache.addresses.find((one) => this.#failures.get(one)?.isConfirmed === false);
-    // The checks before a takeover may have left the other family out.
+    // The second opinions before a takeover may have left the other family out.
     const isFirst = failures.count === 1 || (isScheduled && address.own?.isScheduled === false);
     if (isFirst && other !== undefined) this.#pollAgain(other);
     else if (isUrgent) this.#pollAgain(address);

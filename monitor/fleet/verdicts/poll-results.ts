@@ -1,4 +1,4 @@
-/** Turns this monitor's polls and checks into the results that it reports. */
+/** Turns this monitor's polls and second opinions into the results that it reports. */
 
 import type { Family, PollingProtocol } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
@@ -79,7 +79,7 @@ function mayBeFull(cache: MonitoredCache, vitals: Vitals | null): boolean {
   );
 }
 
-/** A check keeps the hold that the owner has reported. It leaves the other IP family as it is. */
+/** A second opinion keeps the hold that the owner has reported. It leaves the other IP family as it is. */
 export function opinionResult(
   { cache: { state }, family }: Address,
   evaluation: PollEvaluation,

@@ -68,7 +68,7 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   };
 }
 
-/** Names the groups whose polls are slow, if a check keeps the cache up. */
+/** Names the groups whose polls are slow, if a second opinion keeps the cache up. */
 function withSlowPaths(part: AddressVerdict): AddressVerdict {
   const { address, by, verdict } = part;
   const slow = address.observations.filter((one) => one.isScheduled && isSlow(one));

@@ -37,7 +37,7 @@ export class Reviews {
     const known = this.#known;
     const verdicts = new Map<CacheName, ReceivedVerdict>();
     for (const cache of caches) {
-      // A check may end after a snapshot has replaced its address.
+      // A second opinion may end after a snapshot has replaced its address.
       if (known.caches.get(cache.name) !== cache) continue;
       const verdict = verdictToPublish(known, cache, this.#reviewCache(cache));
       if (verdict !== null) verdicts.set(cache.name, verdict);

@@ -30,14 +30,14 @@ export interface Facts {
   readonly answeredMs: number;
   /** True while routers get the verdict of an address or port that the cache has left. */
   readonly isUnproven: boolean;
-  /** Monitors that take nothing over measure rates with their checks, which can lift a finding from before this time. */
+  /** Monitors that take nothing over measure rates as deputies, which can lift a finding from before this time. */
   readonly overloadsSinceMs: number;
   readonly protocol: HealthProtocol;
   /** False if `second_opinion_ms` is 0 or the protocol is pessimistic. */
   readonly usesSecondOpinions: boolean;
   /** True once the other monitors have had their time to poll the cache. */
   readonly isOverdue: boolean;
-  /** Set while the cachegroup is dead as a whole. Its caches then need no checks of their own. */
+  /** Set while the cachegroup is dead as a whole. Its caches then need no second opinions of their own. */
   readonly cachegroupFailure: Observation | null;
   /** Returns true if the cache has ever answered a group. */
   hasAnswered(group: GroupName): boolean;
@@ -91,7 +91,7 @@ function firstRule(facts: Facts): Decision {
 
   if (answer !== null) return byAnswer(answer, facts);
   const hasFailure = observations.some((one) => !isAnswer(one));
-  // An owner's undated failure is late already, so it counts until a check refutes it.
+  // An owner's undated failure is late already, so it counts until a deputy refutes it.
   const isLate =
     counted?.isUndated === true &&
     !observations.some((one) => rankOf(one, facts) === OWNER && !one.isUndated);
@@ -114,7 +114,7 @@ function byAnswer(answer: Observation, facts: Facts): Decision {
   const hasPolled = (monitor: Observer): boolean => observations.some(({ observer }) => observer === monitor);
   if (!isConclusive(answer, facts) && !isOverdue && !awaited().every(hasPolled))
     return { row: 'waiting', by: last };
-  // A slow poll has measured all that a check cannot.
+  // A slow poll has measured all that a second opinion cannot.
   const isMeasured = observations.some((one) => one.isScheduled && isSlow(one));
   const finding = [...observations, isMeasured ? null : last].find(
     (one) => one !== null && cannotLift(answer, one, facts),

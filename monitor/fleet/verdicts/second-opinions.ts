@@ -18,7 +18,7 @@ import type { Probes } from './probes.ts';
 import { SLOW_TICK_MS } from './timing.ts';
 import { wantedOpinions } from './wanted-opinions.ts';
 
-/** More concurrent checks would delay the polls of this monitor's own caches. */
+/** More concurrent second opinions would delay the polls of this monitor's own caches. */
 const MAX_RUNNING = 400;
 
 /** A handshake, the request, and the rest of a body that loses no packets. */
@@ -30,9 +30,9 @@ export class SecondOpinions {
   readonly #own: OwnPolls;
   readonly #probes: Probes;
   readonly #queue: OpinionQueue;
-  /** The checks in a row of each protected address. */
+  /** The second opinions in a row of each protected address. */
   readonly #streaks = new WeakMap<Address, Streak>();
-  /** The `queryTime` of the last answered check of each address. */
+  /** The `queryTime` of the last answered poll of each address. */
   readonly #queryTimesMs = new WeakMap<Address, number>();
 
   constructor(known: Knowledge, own: OwnPolls, probes: Probes, queue: OpinionQueue) {
@@ -141,6 +141,6 @@ export class SecondOpinions {
   }
 }
 
-/** Returns true if this monitor's last check was answered and has not expired. */
+/** Returns true if this monitor's last poll was answered and has not expired. */
 const isAnswering = ({ own, observations }: Address): boolean =>
   own !== null && isAnswer(own) && observations.includes(own);

@@ -132,7 +132,7 @@ export class StateMachine {
     effects.push({ kind: 'step', input: { kind: 'review' } });
   }
 
-  /** Ends waits that are over, and starts the checks and probes that are due. */
+  /** Ends waits that are over, and starts the second opinions and probes that are due. */
   #review(): void {
     const { config, observers, network, blindness, nowMs } = this.known;
     const isSlowTick = nowMs - this.#slowTickedMs >= SLOW_TICK_MS;

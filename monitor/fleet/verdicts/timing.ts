@@ -87,7 +87,7 @@ export const maxSilenceMs = (rules: Pick<VerdictRules, 'intervalMs' | 'peerInter
 export const catchUpMs = ({ intervalMs, peerIntervalMs }: VerdictRules): number =>
   intervalMs + Math.min(peerIntervalMs, intervalMs);
 
-/** News of a failure travels to a checker and its answer travels back, each perhaps through a third group. */
+/** News of a failure travels to a deputy and its answer travels back, each perhaps through a relay. */
 const ROUND_TRIPS = 3;
 
 /**
@@ -107,7 +107,7 @@ export const waitMs = (
   ROUND_TRIPS * roundTripMs +
   Math.min(probeMs, MAX_FAR_TIMEOUTS * timeoutMs);
 
-/** Returns the time in which a group misses two reports, which may come through a third group. */
+/** Returns the time in which a group misses two reports, which may come through a relay. */
 export const missedReportsMs = (
   { peerIntervalMs }: VerdictRules,
   roundTripMs: number,
@@ -118,7 +118,7 @@ export const missedReportsMs = (
 /** The news of a single member may take three hops, where that of its group takes two. */
 export const missedMemberMs = (missedGroupMs: number): number => 1.6 * missedGroupMs;
 
-/** Returns how long a cache may go without its first report before others check it. */
+/** Returns how long a cache may go without its first report before deputies poll it. */
 export function firstReportMs({ groupFailoverMs, peerIntervalMs }: VerdictRules, stretch: number): number {
   // A monitor that starts short of CPU cannot tell a dead group from one that it has not heard yet.
   return Math.min(groupFailoverMs, 2 * peerIntervalMs) + groupFailoverMs * (stretch - 1);

@@ -12,7 +12,7 @@ export function updatePhase(known: Knowledge, address: Address, facts: Facts): v
   const { config, nowMs } = known;
   const { observations, status } = facts;
   const standing = observations.filter((one) => isConclusive(one, facts) && !isOvertaken(one, facts));
-  // A check cannot see an overload, so it must not keep the old answer of a dead monitor in force.
+  // A second opinion cannot see an overload, so it must not keep the old answer of a dead monitor in force.
   const hasScheduled = standing.some(
     ({ isScheduled, isVerdict, observer }) => isScheduled && (!isVerdict || facts.isOwner(observer)),
   );
@@ -66,7 +66,7 @@ function waitFor(known: Knowledge, address: Address, delayMs = known.surrounding
 }
 
 /**
- * Prolongs a wait while news is slow, or a deputy that reaches the cachegroup may not have got to its check yet.
+ * Prolongs a wait while news is slow, or a deputy that reaches the cachegroup may not have got to its poll yet.
  * The last deputy gets only the usual time, or one busy monitor would delay every verdict.
  */
 function adjustWait(known: Knowledge, address: Address, sinceMs: number): void {

@@ -11,16 +11,16 @@ import type { WantedProbe } from './probes.ts';
 import { HOP_MS, threeReportsMs, usesSecondOpinions } from './timing.ts';
 
 export interface WantedOpinions {
-  /** The checks by this monitor, and those for the monitors that poll only on request. */
+  /** The second opinions by this monitor, and those for the monitors that poll only on request. */
   readonly own: readonly WantedOpinion[];
   readonly toRequest: readonly WantedOpinion[];
   /** Failing addresses whose cachegroups this monitor should probe, to learn whether it could help. */
   readonly probes: readonly WantedProbe[];
-  /** The groups whose checks a verdict waits for. Null stands for all. */
+  /** The groups whose second opinions a verdict waits for. Null stands for all. */
   readonly awaited: ReadonlySet<GroupName> | null;
 }
 
-/** Returns the checks for this monitor's doubts, together with those that other monitors have requested. */
+/** Returns the second opinions for this monitor's doubts, together with those that other monitors have requested. */
 export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): WantedOpinions {
   const { self, observers, deputies, config, nowMs } = known;
   const requested = [...known.requests.wanted()];
@@ -89,11 +89,11 @@ function dutiesFor(
     probes:
       silentMs === null
         ? isFailingOn(self, path) && deputies.of(address).includes(self)
-        : awaitsProbe && (isNew || deputies.keepsSampling(self, address)),
+        : awaitsProbe && (isNew || deputies.keepsProbing(self, address)),
   };
 }
 
-/** If no checks arrive, the next monitors join in, one after the other. */
+/** If no second opinions arrive, the next monitors join in, one after the other. */
 function isDeputy({ self, deputies, config, nowMs }: Knowledge, address: Address): boolean {
   const { cache, observations, deputiesSinceMs, opinionMs } = address;
   if (isPolledLocally(cache.state)) return true;

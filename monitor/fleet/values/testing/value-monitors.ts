@@ -96,7 +96,7 @@ export class ValueMonitors {
     const exchange = new ValuesExchange({
       ...{ self, links, isDeveloperMonitor: false, now: () => this.nowMs },
       states: { sorted: [...states.values()], get: (cache) => states.get(cache) },
-      checksOf: (cache) => {
+      opinionsOf: (cache) => {
         const values = this.checks.get(`${self} ${cache}`);
         return values === undefined ? null : stateOf(cache, values).polls;
       },

@@ -1,0 +1,19 @@
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import { reasonText } from '../../health/status-text.ts';
+import type { PollEvaluation } from '../../health/verdict.ts';
+import { checkPoll, isGood } from '../../health/verdict.ts';
+import type { PollResult } from '../../poll/cache-poller.ts';
+import { isNetworkFailure } from '../../poll/fetch-failure.ts';
+import type { RemotePollResult } from './opinion-format.ts';
+
+/** Returns the result of a poll that an older monitor has requested. */
+export function answerFor(
+  monitored: MonitoredCache,
+  evaluation: PollEvaluation,
+  outcome: PollResult['outcome'],
+): RemotePollResult {
+  if (outcome.kind === 'failure')
+    return { isReached: !isNetworkFailure(outcome.failure), isHealthy: false, reason: outcome.failure.text };
+  const cause = checkPoll(monitored, evaluation);
+  return { isReached: true, isHealthy: isGood(cause), reason: reasonText(cause) };
+}
