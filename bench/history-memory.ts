@@ -1,5 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { withPauses } from '../common/slicer.ts';
 import { finish } from '../common/work.ts';
 import { parseStatusText } from '../monitor/health/parse-status-text.ts';
 import { HOUR_MS } from '../monitor/history/availability.ts';
@@ -8,7 +9,6 @@ import { historyLines } from '../monitor/history/history-format.ts';
 import { writeHistoryFile } from '../monitor/history/recording/history-file.ts';
 import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS, WEEK_STEP_MS } from '../monitor/history/trends.ts';
 import { WEEK_MS } from '../monitor/history/watched-time.ts';
-import { withPauses } from '../monitor/serve/http/pieces.ts';
 import { cacheServer, statesOf } from '../monitor/testing/configs.ts';
 
 /** Enough failures to fill every history list. */

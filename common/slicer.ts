@@ -1,4 +1,4 @@
-import type { Work } from './work.ts';
+import { oneStep, type Work } from './work.ts';
 
 /** The usual time budget of one slicer per event loop iteration. */
 export const SLICE_MS = 4;
@@ -172,5 +172,27 @@ function runWaiting(now: () => number): void {
     waiting = waiting.slice(started);
     isScheduled = false;
     scheduleWaiting(now);
+  }
+}
+
+/**
+ * Builds all large responses. Some steps go through all caches and take tens of ms; it makes up for those, so
+ * that a flood of requests cannot starve polls.
+ */
+export const responseSlicer = new Slicer({ maxOverrunMs: 100 });
+
+/** Yields the same pieces, and lets the event loop run between them. */
+export async function* withPauses(
+  pieces: Iterable<string> | AsyncIterable<string | Buffer>,
+): AsyncGenerator<string | Buffer, void> {
+  const iterator = Symbol.iterator in pieces ? pieces[Symbol.iterator]() : pieces[Symbol.asyncIterator]();
+  try {
+    for (;;) {
+      const next = await responseSlicer.run(oneStep(() => iterator.next()));
+      if (next.done === true) return;
+      yield next.value;
+    }
+  } finally {
+    await iterator.return?.();
   }
 }

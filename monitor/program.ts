@@ -4,6 +4,7 @@ import { readBuildInfo } from '../common/program-info.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
 import { withoutCredentials } from '../common/url-credentials.ts';
 import { asksForCheck, parseArguments } from './config/arguments.ts';
+import { useSnapshotSeed } from './config/feed-settings.ts';
 import { readCdnFile } from './config/open-cdn-file.ts';
 import { hasSnapshot, readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';
 import { cdnFileName, hasSource, type Settings } from './config/settings.ts';
@@ -11,7 +12,6 @@ import { logUnknownKeys } from './config/unknown-key.ts';
 import { ConfigReloader } from './config-reloader.ts';
 import { createLogs, type MonitorLogs } from './log/logs.ts';
 import { formatUserAgent, type Identity, NO_REVISION } from './serve/identity.ts';
-import { useSnapshotSeed } from './snapshots.ts';
 import { TrafficMonitor } from './traffic-monitor.ts';
 import { collectByHeapSize } from './v8-tuning.ts';
 

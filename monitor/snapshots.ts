@@ -1,17 +1,13 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Reach } from '../common/assignment/reach.ts';
-import { type Log, messageOf } from '../common/log.ts';
+import type { Log } from '../common/log.ts';
 import { needsCrConfigServices } from '../common/snapshot/cr-config-services.ts';
-import { BackupFiles } from '../common/snapshot/feed/backup-files.ts';
 import { TrafficOpsFeed, type TrafficOpsFeedOptions } from '../common/snapshot/feed/feed.ts';
 import { loadCrConfigServices } from '../common/snapshot/feed/load-documents.ts';
-import { seedBackupFiles } from '../common/snapshot/feed/snapshot-seed.ts';
 import type { Snapshot } from '../common/snapshot/monitoring.ts';
-import { openCdnFile } from './config/open-cdn-file.ts';
-import { cdnFileName, type MonitorSettings, type Settings, shortHostname } from './config/settings.ts';
+import { buildFeedOptions, type TrialOptions } from './config/feed-settings.ts';
+import type { Settings } from './config/settings.ts';
 import type { ReceivedSnapshot } from './monitoring.ts';
-
-export type TrialOptions = Pick<TrafficOpsFeedOptions, 'trial' | 'needsNewSettings' | 'isReleased'>;
 
 export interface SnapshotsOptions {
   readonly settings: () => Settings;
@@ -67,74 +63,5 @@ export class Snapshots {
       onSnapshot: (snapshot) => this.#receive(snapshot),
       onEvent: onFeedEvent,
     });
-  }
-}
-
-/** Returns the options of the Traffic Ops feed for these settings. */
-export function buildFeedOptions(
-  { monitor, ops }: Settings,
-  rest: Pick<TrafficOpsFeedOptions, 'userAgent' | 'log' | 'onSnapshot' | 'onEvent'> & TrialOptions,
-): TrafficOpsFeedOptions {
-  return {
-    ...rest,
-    connection: {
-      url: ops.url,
-      username: ops.username,
-      password: ops.password,
-      insecure: ops.insecure,
-      ca: ops.ca,
-      clientCertificate: ops.clientCertificate,
-    },
-    cdnFile: cdnFileName(ops) === null ? undefined : () => openCdnFile({ monitor, ops }, rest),
-    configuredCdn: ops.cdnName,
-    monitorName: hasRecord({ monitor, ops }) ? shortHostname({ monitor, ops }) : '',
-    backupFiles: { crConfig: monitor.crConfigBackupFile, monitoring: monitor.tmConfigBackupFile },
-    startsFromBackups: monitor.snapshotSeedDir !== null,
-    retry: {
-      minMs: monitor.trafficOpsMinRetryIntervalMs,
-      maxMs: monitor.trafficOpsMaxRetryIntervalMs,
-      diskAfterFailures: monitor.trafficOpsDiskRetryMax,
-    },
-    fallbackIntervalMs: monitor.monitorConfigPollingIntervalMs,
-    shrinkHoldMs: monitor.snapshotShrinkHoldMs,
-    maxBytes: monitor.trafficOpsMaxBytes,
-    pollingProtocol: monitor.cachePollingProtocol,
-    needsHeldDates: monitor.distributedPolling,
-    historyCount: monitor.crConfigHistoryCount,
-  };
-}
-
-/** The operator's pods and developers' monitors have no server record in Traffic Ops. */
-const hasRecord = ({ monitor, ops }: Settings): boolean =>
-  ops.cdnName === '' || (monitor.assignmentConfigMap === null && monitor.developerCaches.length === 0);
-
-/**
- * Creates backup files from `snapshot_seed_dir` if needed. If that fails, the monitor still starts.
- *
- * @param backups replaces the backup files of the settings
- */
-export async function useSnapshotSeed(
-  settings: Pick<
-    MonitorSettings,
-    'snapshotSeedDir' | 'crConfigBackupFile' | 'tmConfigBackupFile' | 'cachePollingProtocol'
-  >,
-  log: Log,
-  backups?: BackupFiles,
-): Promise<void> {
-  const { snapshotSeedDir, crConfigBackupFile: crConfig, tmConfigBackupFile: monitoring } = settings;
-  if (snapshotSeedDir === null) return;
-  if (crConfig === '' || monitoring === '') {
-    log.warning('snapshot_seed_dir is ignored: it needs both tmconfig_backup_file and crconfig_backup_file');
-    return;
-  }
-  try {
-    const files = backups ?? new BackupFiles({ crConfig, monitoring });
-    const outcome = await seedBackupFiles(snapshotSeedDir, files, settings.cachePollingProtocol);
-    if (outcome.kind === 'used') {
-      const date = new Date(outcome.date * 1000).toISOString();
-      log.info(`created backup files from the snapshot of ${date} in ${snapshotSeedDir}`);
-    }
-  } catch (error) {
-    log.warning(`${messageOf(error)}; the backup files stay as they are`);
   }
 }

@@ -22,8 +22,7 @@ test('invalid limits fall back to 30 s', () => {
 });
 
 test('the poll interval is 0.97 times tm.polling.interval, or times the fallback', () => {
-  const interval = (value: number | string) =>
-    pollIntervalMs(new Map([['tm.polling.interval', value]]), 5000);
+  const interval = (value: number | string) => pollIntervalMs(value, 5000);
   assert.equal(interval(10_000), 9700);
   assert.equal(interval(1000.9), 970);
   assert.equal(interval(400), 388);
@@ -32,12 +31,11 @@ test('the poll interval is 0.97 times tm.polling.interval, or times the fallback
 });
 
 test('an interval that was meant in seconds is not used as milliseconds', () => {
-  for (const seconds of [1, 5, 300, 399])
-    assert.equal(pollIntervalMs(new Map([['tm.polling.interval', seconds]]), 5000), 4850);
+  for (const seconds of [1, 5, 300, 399]) assert.equal(pollIntervalMs(seconds, 5000), 4850);
 });
 
 test('an interval never floods Traffic Ops, and is never so long that a correction does not arrive', () => {
-  assert.equal(pollIntervalMs(new Map([['tm.polling.interval', 1e8]]), 5000), 4850);
+  assert.equal(pollIntervalMs(1e8, 5000), 4850);
   assert.equal(pollIntervalMs(undefined, 1e15), 2 ** 31 - 1);
   assert.equal(pollIntervalMs(undefined, 0), 10);
 });

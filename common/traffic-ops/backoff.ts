@@ -1,5 +1,3 @@
-import type { MonitorParameters } from '../snapshot/parameters.ts';
-
 /** Delays between logins and between polls. These functions are pure: the random number is an argument. */
 
 /** The login delay if the configured limits are invalid, as in the Go monitor. */
@@ -51,11 +49,10 @@ export const isInterval = (given: unknown): given is number =>
   typeof given === 'number' && given >= MIN_INTERVAL_MS && given <= MAX_INTERVAL_MS;
 
 /**
- * Returns the time between the starts of two Traffic Ops polls: 0.97 times `tm.polling.interval`, or times
- * the fallback if that is missing or invalid.
+ * Returns the time between the starts of two Traffic Ops polls: 0.97 times the given `tm.polling.interval`, or
+ * times the fallback if that is missing or invalid.
  */
-export function pollIntervalMs(parameters: MonitorParameters | undefined, fallbackMs: number): number {
-  const given = parameters?.get('tm.polling.interval');
+export function pollIntervalMs(given: unknown, fallbackMs: number): number {
   const interval = (isInterval(given) ? Math.trunc(given) : fallbackMs) * INTERVAL_FACTOR;
   return Math.min(MAX_TIMER_MS, Math.max(MIN_POLL_MS, interval));
 }

@@ -1,4 +1,3 @@
-import type { CrConfigStats } from '../snapshot/monitoring.ts';
 import { TOO_LARGE_PAUSE_MS } from './backoff.ts';
 
 export type TrafficOpsErrorKind =
@@ -68,15 +67,3 @@ export function hasResponded(error: unknown): boolean {
 /** Returns the minimum time between a failed poll and the next one, or 0 if the usual interval applies. */
 export const pauseAfter = (error: unknown): number =>
   error instanceof TrafficOpsError && error.kind === 'too-large' ? TOO_LARGE_PAUSE_MS : retryAfterOf(error);
-
-/** Traffic Ops answered, but with a snapshot that must not replace the one in force. */
-export class SnapshotRejected extends Error {
-  readonly stats: CrConfigStats;
-  readonly remoteAddress: string;
-
-  constructor(problem: string, stats: CrConfigStats, remoteAddress: string) {
-    super(problem);
-    this.stats = stats;
-    this.remoteAddress = remoteAddress;
-  }
-}

@@ -1,7 +1,7 @@
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { HISTORY_ROUTE, HistoryKeeper, type KeeperOptions } from '../history/recording/keeper.ts';
-import { HistoryRecorder, TICK_MS } from '../history/recording/recorder.ts';
+import { HistoryRecorder, TICK_MS } from './history-recorder.ts';
 import type { Route } from './http/app.ts';
 import { textError } from './http/reply.ts';
 import type { Served } from './served.ts';

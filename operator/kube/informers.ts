@@ -3,7 +3,15 @@ import type { KubeObject, ResourceKind } from '../../common/kube/objects.ts';
 import { Reflector, type ReflectorObserver, type ReflectorOptions } from '../../common/kube/reflector.ts';
 import type { Store } from '../../common/kube/store.ts';
 import type { Log } from '../../common/log.ts';
-import type { WatchedKind } from '../serve/metrics.ts';
+
+/** State of a watched kind, read at each scrape. */
+export interface WatchedKind {
+  readonly kind: string;
+  readonly objects: number;
+  /** Time since the API server last sent anything, or null if it never did. */
+  readonly silentMs: number | null;
+  readonly listAgeMs: number | null;
+}
 
 export interface InformersOptions {
   readonly api: KubeApi;

@@ -8,8 +8,7 @@ import { until } from '../../common/snapshot/testing/feed-harness.ts';
 import { FakeTrafficOps } from '../../common/traffic-ops/testing/fake-traffic-ops.ts';
 import { CDN, crConfigText } from '../../common/traffic-ops/testing/fixtures.ts';
 import { snapshotConfigMaps } from '../resources/snapshot-config-maps.ts';
-import { type KeeperOptions, SnapshotKeeper } from './snapshot-keeper.ts';
-import type { TrafficOpsFacts } from './status/group-conditions.ts';
+import { type KeeperOptions, SnapshotKeeper, type TrafficOpsFacts } from './snapshot-keeper.ts';
 
 const quiet = { error() {}, warning() {}, info() {}, debug() {} };
 

@@ -17,7 +17,24 @@ import { certificateSummary, checkReplacement } from '../../common/traffic-ops/c
 import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import { withoutCredentials } from '../../common/url-credentials.ts';
-import type { TrafficOpsFacts } from './status/group-conditions.ts';
+
+export interface TrafficOpsFacts {
+  /** True if a CDN file replaces Traffic Ops. `url` then names its ConfigMap, and so does `problem`. */
+  readonly isFile?: boolean;
+  /** True if that ConfigMap or its key does not exist. */
+  readonly isMissing?: boolean;
+  readonly url: string;
+  /** Null until this operator's first attempt has ended. */
+  readonly reachable: boolean | null;
+  /** Null if no snapshot was ever accepted. */
+  readonly acceptedAt: string | null;
+  /** The problem with Traffic Ops or with its last snapshot, or null. */
+  readonly problem: string | null;
+  /** The operator's own access problem, as monitors report theirs: `TrafficOpsStatus.lastingProblem`. */
+  readonly lastingProblem: string | null;
+  /** The newest snapshot lacks many caches. That may be a mistake, so it is held back for a while. */
+  readonly isHeldBack: boolean;
+}
 
 const gzipAsync = promisify(gzip);
 

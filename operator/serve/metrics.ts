@@ -1,17 +1,9 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { ReflectorObserver } from '../../common/kube/reflector.ts';
 import type { TransportOptions } from '../../common/kube/transport.ts';
+import type { WatchedKind } from '../kube/informers.ts';
 import type { ControllerObserver } from '../reconcile/controller.ts';
 import type { WorkQueue, WorkQueueObserver } from '../reconcile/work-queue.ts';
-
-/** State of a watched kind, read at each scrape. */
-export interface WatchedKind {
-  readonly kind: string;
-  readonly objects: number;
-  /** Time since the API server last sent anything, or null if it never did. */
-  readonly silentMs: number | null;
-  readonly listAgeMs: number | null;
-}
 
 const SECOND_MS = 1000;
 /** The buckets of controller-runtime, so that its dashboards fit. */

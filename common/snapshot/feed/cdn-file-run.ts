@@ -1,10 +1,10 @@
 import { messageOf } from '../../log.ts';
 import { type Clock, systemClock } from '../../time.ts';
-import { SnapshotRejected } from '../../traffic-ops/errors.ts';
 import { type CdnFile, CdnFileError, type FileVersion } from '../cdn-file/cdn-file.ts';
 import { isAhead } from '../cr-config.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
+import { SnapshotRejected } from './feed-setbacks.ts';
 import type { FeedState } from './feed-state.ts';
 import { loadCdnFile } from './load-cdn-file.ts';
 import { type Fetched, SnapshotIntake } from './snapshot-intake.ts';

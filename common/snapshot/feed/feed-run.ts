@@ -8,13 +8,13 @@ import {
   pauseAfter,
   refusesCredentials,
   retryAfterOf,
-  SnapshotRejected,
   TrafficOpsError,
 } from '../../traffic-ops/errors.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { DecodeOnce } from './decode-once.ts';
 import { configuredCdnOf, type TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
+import { SnapshotRejected } from './feed-setbacks.ts';
 import type { FeedState } from './feed-state.ts';
 import { loadCrConfig, loadMonitoring } from './load-documents.ts';
 import { type Fetched, SnapshotIntake } from './snapshot-intake.ts';

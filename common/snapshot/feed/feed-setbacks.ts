@@ -1,5 +1,5 @@
 import type { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
-import type { Snapshot } from '../monitoring.ts';
+import type { CrConfigStats, Snapshot } from '../monitoring.ts';
 
 /** The newest snapshot of Traffic Ops, while it is not in force. All times are in ms since 1970. */
 export interface RejectedSnapshot {
@@ -82,5 +82,17 @@ export class Setbacks {
     this.#outage = null;
     if (outage !== null && outage.failures > 1)
       this.#onEvent({ kind: 'up', timeMs: nowMs, sinceMs: outage.sinceMs });
+  }
+}
+
+/** Traffic Ops answered, but with a snapshot that must not replace the one in force. */
+export class SnapshotRejected extends Error {
+  readonly stats: CrConfigStats;
+  readonly remoteAddress: string;
+
+  constructor(problem: string, stats: CrConfigStats, remoteAddress: string) {
+    super(problem);
+    this.stats = stats;
+    this.remoteAddress = remoteAddress;
   }
 }

@@ -1,13 +1,13 @@
 import type { CdnName } from '../../ids.ts';
 import { messageOf } from '../../log.ts';
 import type { TrafficOpsClient } from '../../traffic-ops/client.ts';
-import { SnapshotRejected, TrafficOpsError } from '../../traffic-ops/errors.ts';
+import { TrafficOpsError } from '../../traffic-ops/errors.ts';
 import type { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { dateMsOf, type PreviousCrConfig } from '../cr-config.ts';
 import { PollTrials } from '../guards/poll-trials.ts';
 import { ShrinkGuard } from '../guards/shrink-guard.ts';
 import type { CrConfigStats, Snapshot } from '../monitoring.ts';
-import { type FeedEvent, type RejectedSnapshot, Setbacks } from './feed-setbacks.ts';
+import { type FeedEvent, type RejectedSnapshot, Setbacks, SnapshotRejected } from './feed-setbacks.ts';
 
 /** The address that the Go monitor records in the history when it continues with its own copy. */
 export const OWN_COPY = '127.0.0.1';

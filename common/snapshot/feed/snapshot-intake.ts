@@ -2,7 +2,6 @@ import { type CdnName, cdnName, monitorName } from '../../ids.ts';
 import { messageOf } from '../../log.ts';
 import { type Clock, systemClock } from '../../time.ts';
 import { pollIntervalMs } from '../../traffic-ops/backoff.ts';
-import { SnapshotRejected } from '../../traffic-ops/errors.ts';
 import type { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { newNames } from '../cache-identity.ts';
 import { crConfigProblem, dateMsOf } from '../cr-config.ts';
@@ -22,6 +21,7 @@ import type { PollingProtocol } from '../polling-protocols.ts';
 import { type BackupDocuments, BackupFiles } from './backup-files.ts';
 import { configuredCdnOf, type TrafficOpsFeedOptions } from './feed-options.ts';
 import type { FeedReport } from './feed-report.ts';
+import { SnapshotRejected } from './feed-setbacks.ts';
 import { type Accepted, type FeedState, isSameSnapshot, OWN_COPY } from './feed-state.ts';
 import { loadMonitoring, withProfilesOf, withStatuses } from './load-documents.ts';
 
@@ -55,7 +55,7 @@ export class SnapshotIntake {
   /** The time between polls of Traffic Ops. */
   get intervalMs(): number {
     const parameters = this.#state.accepted?.snapshot.monitoring.parameters;
-    return pollIntervalMs(parameters, this.#options.fallbackIntervalMs);
+    return pollIntervalMs(parameters?.get('tm.polling.interval'), this.#options.fallbackIntervalMs);
   }
 
   /**

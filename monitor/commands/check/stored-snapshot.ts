@@ -8,8 +8,8 @@ import {
 } from '../../../common/snapshot/feed/backup-files.ts';
 import { RECENT_BACKUP_MS, ShrinkGuard } from '../../../common/snapshot/guards/shrink-guard.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
+import { useSnapshotSeed } from '../../config/feed-settings.ts';
 import { type Settings, shortHostname } from '../../config/settings.ts';
-import { useSnapshotSeed } from '../../snapshots.ts';
 import type { Report } from './report.ts';
 
 /** The backup files as a start would find them. What the seed would write stays in memory. */

@@ -10,8 +10,8 @@ import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { TrafficOpsClient } from '../../../common/traffic-ops/client.ts';
 import { refusesCredentials, TrafficOpsError } from '../../../common/traffic-ops/errors.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
+import { buildFeedOptions } from '../../config/feed-settings.ts';
 import type { Settings } from '../../config/settings.ts';
-import { buildFeedOptions } from '../../snapshots.ts';
 import type { Failure, Report } from './report.ts';
 
 /** Covers all requests together. Each of them also has the monitor's usual timeout. */

@@ -1,13 +1,12 @@
 import { requestProblem } from '../../../common/http/connections.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
-import { Slicer } from '../../../common/slicer.ts';
+import { Slicer, withPauses } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
 import type { Links } from '../../fleet/links/links.ts';
 import { isUnknownRoute, StatusError } from '../../fleet/links/monitor-client.ts';
 import { monitorUrl } from '../../fleet/links/peer-targets.ts';
 import { isSiteUrl } from '../../fleet/links/site-names.ts';
 import type { GroupsView, GroupView } from '../../peers/groups-view.ts';
-import { withPauses } from '../../serve/http/pieces.ts';
 import { dateText } from '../causes/texts.ts';
 import { type Caches, type CdnHistory, OVERLAP_MS } from '../cdn-history.ts';
 import { HistoryReader, historyLines, NoHistoryError } from '../history-format.ts';

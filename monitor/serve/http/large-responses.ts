@@ -1,5 +1,5 @@
+import { withPauses } from '../../../common/slicer.ts';
 import { type ResponseBody, responseBody } from './cached-response.ts';
-import { withPauses } from './pieces.ts';
 import { isStreamed, type Reply } from './reply.ts';
 
 /** Identical requests share a response up to this size, if it is built within `MAX_BUFFERING_MS`. */

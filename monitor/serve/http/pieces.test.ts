@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { withPauses } from '../../../common/slicer.ts';
 import { sleep, until } from '../../../common/testing/waiting.ts';
 import { ask, type TestRequest } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
-import { type Pieces, withPauses } from './pieces.ts';
+import type { Pieces } from './pieces.ts';
 import { json, send, sentBytes, setWriteTimeout } from './reply.ts';
 
 const PIECE = 'x'.repeat(1 << 16);

@@ -2,8 +2,8 @@ import type { ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { Slicer } from '../../../common/slicer.ts';
-import { oneStep, type Work } from '../../../common/work.ts';
+import { responseSlicer, withPauses } from '../../../common/slicer.ts';
+import type { Work } from '../../../common/work.ts';
 
 /** A piece is about a millisecond of work, so other requests never wait longer. */
 const PIECE_CHARACTERS = 1 << 16;
@@ -101,12 +101,6 @@ export class Members {
 /** A text that is built lazily, piece by piece. */
 export type Pieces = Iterable<string> | AsyncIterable<string | Buffer>;
 
-/**
- * Builds all large responses. Some steps go through all caches and take tens of ms; it makes up for those, so
- * that a flood of requests cannot starve polls.
- */
-const responseSlicer = new Slicer({ maxOverrunMs: 100 });
-
 /** The time that a request may spend on a body before `responseSlicer` takes over. */
 export const MAX_INLINE_MS = 5;
 
@@ -134,20 +128,6 @@ export async function streamPieces(
   };
   if (isGzipped) await pipeline(source, createGzip({ level: 1 }), counted, response);
   else await pipeline(source, counted, response);
-}
-
-/** Yields the same pieces, and lets the event loop run between them. */
-export async function* withPauses(pieces: Pieces): AsyncGenerator<string | Buffer, void> {
-  const iterator = Symbol.iterator in pieces ? pieces[Symbol.iterator]() : pieces[Symbol.asyncIterator]();
-  try {
-    for (;;) {
-      const next = await responseSlicer.run(oneStep(() => iterator.next()));
-      if (next.done === true) return;
-      yield next.value;
-    }
-  } finally {
-    await iterator.return?.();
-  }
 }
 
 async function* buffersOf(

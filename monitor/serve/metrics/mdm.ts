@@ -3,8 +3,9 @@ import { connect } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { messageOf } from '../../../common/log.ts';
+import { withPauses } from '../../../common/slicer.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { coalesced, withPauses } from '../http/pieces.ts';
+import { coalesced } from '../http/pieces.ts';
 import type { StatsdOptions } from './statsd.ts';
 import type { CollectedMetric, MetricValue } from './text.ts';
 

@@ -8,6 +8,7 @@ import type { CachegroupName } from '../../../common/ids.ts';
 import { CACHEGROUPS_PREFIX } from '../../../common/snapshot/parameters.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type Finding, type Findings, finding } from '../conditions.ts';
+import type { TrafficOpsFacts } from '../snapshot-keeper.ts';
 import type { MemberFacts } from './member-facts.ts';
 import { type RolloutFacts, rolloutConditions } from './rollout-conditions.ts';
 import { type SiteFacts, sitesReachable } from './site-conditions.ts';
@@ -46,24 +47,6 @@ export interface ConditionFacts extends RolloutFacts {
   readonly site: SiteFacts | null;
   /** The IP family that each monitor has lost, or null. Monitors up to 0.2.0 report none. */
   readonly lostFamilies?: readonly (Family | null)[];
-}
-
-export interface TrafficOpsFacts {
-  /** True if a CDN file replaces Traffic Ops. `url` then names its ConfigMap, and so does `problem`. */
-  readonly isFile?: boolean;
-  /** True if that ConfigMap or its key does not exist. */
-  readonly isMissing?: boolean;
-  readonly url: string;
-  /** Null until this operator's first attempt has ended. */
-  readonly reachable: boolean | null;
-  /** Null if no snapshot was ever accepted. */
-  readonly acceptedAt: string | null;
-  /** The problem with Traffic Ops or with its last snapshot, or null. */
-  readonly problem: string | null;
-  /** The operator's own access problem, as monitors report theirs: `TrafficOpsStatus.lastingProblem`. */
-  readonly lastingProblem: string | null;
-  /** The newest snapshot lacks many caches. That may be a mistake, so it is held back for a while. */
-  readonly isHeldBack: boolean;
 }
 
 /** A condition lists at most this many problems and counts the rest, to stay readable. */

@@ -1,13 +1,13 @@
-import type { DeliveryServiceId } from '../../../common/ids.ts';
-import type { Log } from '../../../common/log.ts';
-import type { CombinedCache } from '../../peers/combined-states.ts';
-import { shownValues } from '../../serve/cache-values.ts';
-import { failedPolls } from '../../serve/failed-polls.ts';
-import type { Served } from '../../serve/served.ts';
-import { usageOf } from '../../serve/usage.ts';
-import { dateText } from '../causes/texts.ts';
-import { TimeWithoutVerdicts } from '../causes/without-verdicts.ts';
-import { CDN_STEP_MS, cacheStepMs } from '../trends.ts';
+import type { DeliveryServiceId } from '../../common/ids.ts';
+import type { Log } from '../../common/log.ts';
+import { dateText } from '../history/causes/texts.ts';
+import { TimeWithoutVerdicts } from '../history/causes/without-verdicts.ts';
+import { CDN_STEP_MS, cacheStepMs } from '../history/trends.ts';
+import type { CombinedCache } from '../peers/combined-states.ts';
+import { shownValues } from './cache-values.ts';
+import { failedPolls } from './failed-polls.ts';
+import type { Served } from './served.ts';
+import { usageOf } from './usage.ts';
 
 export const TICK_MS = 1000;
 

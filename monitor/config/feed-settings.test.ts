@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseMonitorSettings } from './config/monitor-settings.ts';
-import { parseOpsSettings } from './config/ops-settings.ts';
-import { buildFeedOptions } from './snapshots.ts';
+import { buildFeedOptions } from './feed-settings.ts';
+import { parseMonitorSettings } from './monitor-settings.ts';
+import { parseOpsSettings } from './ops-settings.ts';
 
 /** The monitor name with which Traffic Ops is asked for the CDN; empty: it is not asked. */
 function askedFor(keys: Readonly<Record<string, string>>, ops: Readonly<Record<string, string>>): string {

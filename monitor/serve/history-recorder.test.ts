@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { recordingLog } from '../../../common/kube/testing/harness.ts';
-import type { Served } from '../../serve/served.ts';
-import { monitor, START_MS } from '../testing/monitor.ts';
-import { HistoryRecorder, TICK_MS } from './recorder.ts';
+import { recordingLog } from '../../common/kube/testing/harness.ts';
+import { monitor, START_MS } from '../history/testing/monitor.ts';
+import { HistoryRecorder, TICK_MS } from './history-recorder.ts';
+import type { Served } from './served.ts';
 
 const HOUR_MS = 3_600_000;
 
