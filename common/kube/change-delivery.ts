@@ -1,3 +1,4 @@
+import type { Backoff } from '../backoff.ts';
 import { type Log, messageOf } from '../log.ts';
 import type { Clock } from '../time.ts';
 import { type KubeObject, keyOf } from './objects.ts';
@@ -65,37 +66,5 @@ export class ChangeDelivery<T extends KubeObject> {
     }
     backoff.reset();
     this.#isRetrying = false;
-  }
-}
-
-export interface BackoffOptions {
-  readonly firstMs: number;
-  readonly maxMs: number;
-  /** Uniform in [0, 1). */
-  readonly random?: () => number;
-}
-
-/**
- * Exponential backoff from `firstMs` to `maxMs`. Each delay is a random 50 to 100 % of that, so that clients
- * do not retry in lockstep.
- */
-export class Backoff {
-  readonly #options: BackoffOptions;
-  #failures = 0;
-
-  constructor(options: BackoffOptions) {
-    this.#options = options;
-  }
-
-  /** Counts a failure, and returns the delay in ms. */
-  next(): number {
-    const { firstMs, maxMs, random = Math.random } = this.#options;
-    const full = Math.min(maxMs, firstMs * 2 ** Math.min(this.#failures, 30));
-    this.#failures += 1;
-    return full * (0.5 + random() / 2);
-  }
-
-  reset(): void {
-    this.#failures = 0;
   }
 }

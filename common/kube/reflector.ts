@@ -1,8 +1,9 @@
+import { Backoff } from '../backoff.ts';
 import { type Log, LogThrottle, messageOf } from '../log.ts';
 import { type Clock, monotonicClock } from '../time.ts';
 import type { KubeApi } from './api.ts';
 import { AbandonedError, ApiError, isExpired, UnreadableError } from './api-error.ts';
-import { Backoff, ChangeDelivery, type ChangeHandler } from './change-delivery.ts';
+import { ChangeDelivery, type ChangeHandler } from './change-delivery.ts';
 import type { Selection } from './encoding.ts';
 import type { KubeList, KubeObject, ResourceKind, Stored, WatchEvent } from './objects.ts';
 import { type Change, type Indexers, Store } from './store.ts';

@@ -1,5 +1,7 @@
 /** Delays between logins and between polls. These functions are pure: the random number is an argument. */
 
+import { backoffDelay } from '../backoff.ts';
+
 /** The login delay if the configured limits are invalid, as in the Go monitor. */
 const INVALID_LIMITS_DELAY_MS = 30_000;
 /** The Go monitor shortens every interval from Traffic Ops by 3 %. */
@@ -39,9 +41,8 @@ export function retryAfterMs(header: string | undefined, nowMs: number): number 
  */
 export function loginDelayMs(attempt: number, minMs: number, maxMs: number, random: number): number {
   if (!(minMs > 0) || !(maxMs > minMs)) return INVALID_LIMITS_DELAY_MS;
-  const base = minMs * 2 ** attempt;
-  const delay = base >= maxMs ? maxMs : Math.min(maxMs, base + random * (base - minMs));
-  return Math.min(delay, MAX_TIMER_MS);
+  const base = backoffDelay(minMs, maxMs, attempt);
+  return Math.min(base + random * (base - minMs), maxMs, MAX_TIMER_MS);
 }
 
 /** Returns true if a `tm.polling.interval` value is usable. */

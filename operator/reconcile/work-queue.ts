@@ -1,3 +1,4 @@
+import { backoffDelay } from '../../common/backoff.ts';
 import { type Clock, monotonicClock } from '../../common/time.ts';
 
 export interface WorkQueueOptions {
@@ -101,7 +102,7 @@ export class WorkQueue {
     const { retryFirstMs = 5, retryMaxMs = 300_000 } = this.#options;
     const failures = this.#failures.get(key) ?? 0;
     this.#failures.set(key, failures + 1);
-    const pauseMs = Math.min(retryMaxMs, retryFirstMs * 2 ** Math.min(failures, 40));
+    const pauseMs = backoffDelay(retryFirstMs, retryMaxMs, failures);
     this.#options.observer?.retried();
     this.addAfter(key, pauseMs);
     return pauseMs;

@@ -1,3 +1,4 @@
+import { backoffDelay } from '../../backoff.ts';
 import { messageOf } from '../../log.ts';
 import { type Clock, systemClock, systemTimers } from '../../time.ts';
 import { loginDelayMs, mayUseDisk } from '../../traffic-ops/backoff.ts';
@@ -162,8 +163,9 @@ export class FeedRun {
     } catch (error) {
       if (this.#signal.aborted) return undefined;
       this.#refusals = refusesCredentials(error) && !this.#isSessionExpired(error) ? this.#refusals + 1 : 0;
-      const backoffMs = Math.min(this.#intervalMs * (2 ** this.#refusals - 1), this.#options.retry.maxMs);
-      this.#pauseMs = Math.max(pauseAfter(error), backoffMs);
+      // The pause is 0, 1, 3, 7 intervals and so on.
+      const backoffMs = backoffDelay(this.#intervalMs, Infinity, this.#refusals) - this.#intervalMs;
+      this.#pauseMs = Math.max(pauseAfter(error), Math.min(backoffMs, this.#options.retry.maxMs));
       this.#state.reachable = hasResponded(error);
       this.#state.lastError = messageOf(error);
       this.#state.recordFailure(error, this.#clock.now());

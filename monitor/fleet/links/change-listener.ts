@@ -1,5 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffDelay } from '../../../common/backoff.ts';
 import type { HttpClient } from '../../../common/http/client.ts';
+import { monotonicClock } from '../../../common/time.ts';
 import { secureUrl } from '../../poll/redirect.ts';
 
 /** The other monitor sends something every 15 s, so a connection that is silent for this long is dead. */
@@ -65,9 +66,9 @@ export class ChangeListener {
 
   async #keepListening(): Promise<void> {
     const { signal } = this.#closing;
-    for (let delayMs = FIRST_DELAY_MS; !signal.aborted; delayMs = Math.min(2 * delayMs, MAX_DELAY_MS)) {
-      if (await this.#listen(this.#options.url)) delayMs = FIRST_DELAY_MS;
-      await sleep(delayMs, undefined, { signal }).catch(() => {});
+    for (let failures = 0; !signal.aborted; failures++) {
+      if (await this.#listen(this.#options.url)) failures = 0;
+      await monotonicClock.sleep(backoffDelay(FIRST_DELAY_MS, MAX_DELAY_MS, failures), signal);
     }
   }
 

@@ -1,3 +1,5 @@
+import { backoffDelay } from '../../../common/backoff.ts';
+
 /** Number of ticks until a failing member is retried. It doubles with each failure, up to the maximum. */
 const FIRST_PAUSE_TICKS = 1;
 const MAX_PAUSE_TICKS = 16;
@@ -72,8 +74,7 @@ export class MemberRotation {
     const state = this.#stateOf(name);
     const wasRegular = state.failures === 0;
     state.isRunning = false;
-    state.failures++;
-    state.pause = Math.min(FIRST_PAUSE_TICKS * 2 ** (state.failures - 1), MAX_PAUSE_TICKS);
+    state.pause = backoffDelay(FIRST_PAUSE_TICKS, MAX_PAUSE_TICKS, state.failures++);
     if (!wasRegular) return null;
     const other = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
     if (other !== null) this.#stateOf(other).isRunning = true;
