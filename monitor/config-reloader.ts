@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { replaceFile } from '../common/files.ts';
 import { messageOf } from '../common/log.ts';
-import { replaceFile } from '../common/snapshot/feed/backup-files.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
 import type { Arguments } from './config/arguments.ts';
 import { SettingsError } from './config/read-keys.ts';

@@ -1,5 +1,6 @@
 import type { LookupAddress } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
+import { codeOf } from '../log.ts';
 import { systemTimers, type Timers } from '../time.ts';
 import { resolveName } from './system-resolver.ts';
 
@@ -116,8 +117,7 @@ export class HostNames {
 }
 
 /** Returns true if the name server answered that the name does not exist. */
-const isUnknownName = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && error.code === 'ENOTFOUND';
+const isUnknownName = (error: unknown): boolean => codeOf(error) === 'ENOTFOUND';
 
 /** Shared by the whole process, so that all connections to a host share its lookup. */
 export const hostNames = new HostNames(resolveName);

@@ -7,6 +7,7 @@ import axios, { type AxiosResponse } from 'axios';
 import { requestProblem } from '../http/connections.ts';
 import { hostNames } from '../http/host-names.ts';
 import { trustContext } from '../http/trust.ts';
+import { codeOf } from '../log.ts';
 import { withoutCredentials } from '../url-credentials.ts';
 import { type ClientCertificate, refusalReason } from './client-certificate.ts';
 import { TrafficOpsError } from './errors.ts';
@@ -40,7 +41,7 @@ export interface Request {
 }
 
 /** Node.js error codes for a certificate from an untrusted authority. */
-const UNKNOWN_AUTHORITY: ReadonlySet<string | undefined> = new Set([
+const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
   'UNABLE_TO_GET_ISSUER_CERT',
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
@@ -258,9 +259,4 @@ function isStaleConnection(error: unknown): boolean {
     error.response === undefined &&
     /^(ECONNRESET|EPIPE)$/.test(error.code ?? '')
   );
-}
-
-function codeOf(error: unknown): string | undefined {
-  if (typeof error !== 'object' || error === null || !('code' in error)) return undefined;
-  return typeof error.code === 'string' ? error.code : undefined;
 }

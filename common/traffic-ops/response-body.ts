@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { crc32, gunzip } from 'node:zlib';
+import { codeOf } from '../log.ts';
 
 /**
  * The default response size limit: twice the CDN snapshot of 10,000 caches with 200 delivery services each.
@@ -52,8 +53,7 @@ export async function decompress(gzipped: Buffer, maxBytes: number): Promise<Buf
   try {
     return await gunzipAsync(gzipped, { chunkSize, maxOutputLength: Math.max(1, maxBytes) });
   } catch (error) {
-    const isTooLarge =
-      error instanceof RangeError && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
+    const isTooLarge = codeOf(error) === 'ERR_BUFFER_TOO_LARGE';
     throw isTooLarge ? new ResponseTooLarge(`it has more than ${maxBytes} bytes`) : error;
   }
 }

@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { nullIfMissing } from '../../common/files.ts';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
 import { UNDECODABLE } from '../../common/text-encoding.ts';
 import {
@@ -37,12 +38,7 @@ export async function readCredentials(directory: string): Promise<Credentials> {
 
 /** Removes the line end that editors and `--from-file` add. Spaces stay: a password may end with one. */
 async function textOf(file: string): Promise<string> {
-  try {
-    return (await readText(file)).replace(/[\r\n]+$/, '');
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return '';
-    throw error;
-  }
+  return (await readText(file).catch(nullIfMissing))?.replace(/[\r\n]+$/, '') ?? '';
 }
 
 /**

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
+import { replaceFile } from '../../common/files.ts';
 import { type CacheName, cacheName } from '../../common/ids.ts';
 import { Fields } from '../../common/json/fields.ts';
-import { type Log, messageOf } from '../../common/log.ts';
-import { replaceFile } from '../../common/snapshot/feed/backup-files.ts';
+import { codeOf, type Log, messageOf } from '../../common/log.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { Hold } from '../health/hold.ts';
 import { errorsText } from '../health/hold.ts';
@@ -38,7 +38,7 @@ export class HoldFile {
         document.list('holds').map((one, index) => readHold(new Fields(one, `holds[${index}]`))),
       );
     } catch (error) {
-      if (!/^(ENOENT|ENOTDIR)$/.test((error as NodeJS.ErrnoException).code ?? ''))
+      if (!/^(ENOENT|ENOTDIR)$/.test(codeOf(error)))
         this.#log.warning(
           `cannot read the holds in ${file}: ${messageOf(error)}; only those of other monitors continue`,
         );

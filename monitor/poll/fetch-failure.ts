@@ -1,4 +1,5 @@
 import { requestProblem } from '../../common/http/connections.ts';
+import { codeOf } from '../../common/log.ts';
 
 /** The reasons for a failed poll, as the metrics label them. */
 export const FAILURE_CLASSES = [
@@ -101,9 +102,6 @@ export function fetchFailure(error: Error, url: string, phase: FetchPhase): Fetc
   const text = phase === 'body' ? `reading body: ${cause}` : `Get "${url}": ${cause}`;
   return { class: failureClass, text, ...(codeOf(error) === 'EVICTED' ? { isEvicted: true } : {}) };
 }
-
-const codeOf = (error: Error): string =>
-  'code' in error && typeof error.code === 'string' ? error.code : '';
 
 const dialErrors: Readonly<Record<string, readonly [FailureClass, string]>> = {
   ECONNREFUSED: ['refused', 'connect: connection refused'],

@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises';
+import { fileStamp } from '../../files.ts';
 import { messageOf } from '../../log.ts';
 import { decodeText } from '../../text-encoding.ts';
 import { type CdnFile, type FileVersion, MAX_FILE_BYTES } from './cdn-file.ts';
@@ -16,26 +17,18 @@ export class FileOnDisk implements CdnFile {
   }
 
   async read(): Promise<FileVersion | null> {
-    const stamp = await this.#stamp();
+    const stamp = await fileStamp(this.name);
     const isSettled = stamp === (this.#seen ?? stamp);
     this.#seen = stamp;
     if (!isSettled || stamp === this.#loaded) return this.#version;
     const version = await readVersion(this.name);
-    if ((await this.#stamp()) !== stamp) return this.#version;
+    if ((await fileStamp(this.name)) !== stamp) return this.#version;
     this.#version = version;
     this.#loaded = 'text' in version ? stamp : null;
     return version;
   }
 
   async close(): Promise<void> {}
-
-  /** Changes whenever the file is replaced or written to. */
-  async #stamp(): Promise<string> {
-    const found = await stat(this.name, { bigint: true }).catch(() => null);
-    return found === null
-      ? 'none'
-      : [found.dev, found.ino, found.size, found.mtimeNs, found.ctimeNs].join(' ');
-  }
 }
 
 async function readVersion(path: string): Promise<FileVersion> {

@@ -1,5 +1,5 @@
-import { open, readFile, realpath, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import { readFile, stat, utimes } from 'node:fs/promises';
+import { replaceFile } from '../../files.ts';
 import { messageOf } from '../../log.ts';
 import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { crConfigProblem, decodeCrConfig } from '../cr-config.ts';
@@ -49,25 +49,17 @@ export class BackupFiles {
    * @throws Error naming the file; the other file is still written
    * @throws Error if the disk is unresponsive
    */
-  save(documents: {
-    readonly crConfig: GzippedDocument;
-    readonly monitoring: GzippedDocument;
-  }): Promise<void> {
-    return this.#withTimeout(() => this.#saveBoth(documents));
-  }
-
-  async #saveBoth(documents: {
-    readonly crConfig: GzippedDocument;
-    readonly monitoring: GzippedDocument;
-  }): Promise<void> {
-    const results = await Promise.allSettled([
-      this.#saveOne(this.#paths.monitoring, documents.monitoring),
-      this.#saveOne(this.#paths.crConfig, documents.crConfig),
-    ]);
-    const problems = results.flatMap((result) =>
-      result.status === 'rejected' ? [messageOf(result.reason)] : [],
-    );
-    if (problems.length > 0) throw new Error(problems.join('; '));
+  save(documents: Readonly<Record<keyof BackupPaths, GzippedDocument>>): Promise<void> {
+    return this.#withTimeout(async () => {
+      const results = await Promise.allSettled([
+        this.#saveOne(this.#paths.monitoring, documents.monitoring),
+        this.#saveOne(this.#paths.crConfig, documents.crConfig),
+      ]);
+      const problems = results.flatMap((result) =>
+        result.status === 'rejected' ? [messageOf(result.reason)] : [],
+      );
+      if (problems.length > 0) throw new Error(problems.join('; '));
+    });
   }
 
   async #saveOne(file: string, document: GzippedDocument): Promise<void> {
@@ -197,54 +189,4 @@ async function touchIfPresent(file: string, size: number): Promise<boolean> {
   // Only the owner may set the mtime. A file with an old one still allows a start without Traffic Ops.
   if (now.getTime() - found.mtimeMs > TOUCH_INTERVAL_MS) await utimes(file, now, now).catch(() => {});
   return true;
-}
-
-/** Replaces a file in one step where that is possible, so that a crash leaves the old or the new content. */
-export async function replaceFile(file: string, content: Buffer): Promise<void> {
-  // Replace the target of a symbolic link, not the link.
-  const target = await realpath(file).catch(() => file);
-  const found = await stat(target).catch(() => undefined);
-  // Renaming onto a device like /dev/null would replace the device.
-  if (found?.isCharacterDevice()) return writeFile(target, content);
-  if (found !== undefined && !found.isFile()) throw new Error('it exists, but is not a regular file');
-  const temporary = path.join(path.dirname(target), `.${path.basename(target)}.${process.pid}.tmp`);
-  try {
-    await writeDurably(temporary, content);
-    await rename(temporary, target);
-  } catch (error) {
-    await rm(temporary, { force: true }).catch(() => {});
-    if (found === undefined || !isFixedInPlace(error)) throw error;
-    await overwrite(target, content);
-  }
-}
-
-/**
- * Returns true if the file cannot be replaced, because its folder is read-only or it is mounted into a
- * container. It is then overwritten in place, as the Go monitor does.
- */
-const isFixedInPlace = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && /^(EACCES|EPERM|EROFS|EBUSY)$/.test(String(error.code));
-
-/** Writes first and truncates afterwards, so that the file keeps its space on the disk. */
-async function overwrite(file: string, content: Buffer): Promise<void> {
-  const handle = await open(file, 'r+');
-  try {
-    await handle.writeFile(content);
-    await handle.truncate(content.length);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
-async function writeDurably(file: string, content: Buffer): Promise<void> {
-  const handle = await open(file, 'w', 0o644);
-  try {
-    // Other programs read these files, so the umask must not apply.
-    await handle.chmod(0o644);
-    await handle.writeFile(content);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
 }

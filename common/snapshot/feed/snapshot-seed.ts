@@ -2,6 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
+import { nullIfMissing } from '../../files.ts';
 import { messageOf } from '../../log.ts';
 import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { pollChanges } from '../guards/poll-changes.ts';
@@ -63,7 +64,7 @@ export async function seedBackupFiles(
 /** Returns null if the document is missing. Pieces from two different snapshots fail the gzip checksum. */
 async function readDocument(directory: string, document: string): Promise<GzippedDocument | null> {
   try {
-    const names = pieceNames(await namesIn(directory), document);
+    const names = pieceNames((await readdir(directory).catch(nullIfMissing)) ?? [], document);
     if (names.length === 0) return null;
     const pieces = await Promise.all(names.map((name) => readFile(path.join(directory, name))));
     const gzipped = Buffer.concat(pieces);
@@ -72,15 +73,6 @@ async function readDocument(directory: string, document: string): Promise<Gzippe
     throw new Error(`snapshot seed ${path.join(directory, document)} not read: ${messageOf(error)}`, {
       cause: error,
     });
-  }
-}
-
-async function namesIn(directory: string): Promise<string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
-    throw error;
   }
 }
 

@@ -1,6 +1,7 @@
 /** Checks the files and folders that the settings name. Nothing is opened for writing. */
 import { access, constants, readlink, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { nullIfMissing } from '../../../common/files.ts';
 import { messageOf } from '../../../common/log.ts';
 import type { MonitorSettings, OpsSettings } from '../../config/settings.ts';
 import { readStaticPages } from '../../serve/http/static-pages.ts';
@@ -67,10 +68,6 @@ async function assertReplaceable(file: string): Promise<void> {
 const assertCreatable = (file: string): Promise<void> =>
   access(path.dirname(path.resolve(file)), constants.W_OK | constants.X_OK);
 
-const statIfPresent = (file: string) =>
-  stat(file).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error;
-    return null;
-  });
+const statIfPresent = (file: string) => stat(file).catch(nullIfMissing);
 
 const problemOf = (check: () => Promise<void>): Promise<string | null> => check().then(() => null, messageOf);

@@ -1,8 +1,9 @@
 import { createReadStream, createWriteStream } from 'node:fs';
-import { rename, rm, stat } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
+import { writeAtomically } from '../../../common/files.ts';
 import { linesOf } from '../../fleet/links/monitor-client.ts';
 
 /** Yields the lines of a gzipped file, whose checksum reveals any damage. Returns null if it does not exist. */
@@ -24,14 +25,10 @@ export async function readHistoryFile(file: string): Promise<AsyncIterable<strin
 export async function writeHistoryFile(file: string, lines: AsyncIterable<string | Buffer>): Promise<number> {
   // With a fixed name, the next attempt replaces what a killed monitor has left.
   const temporary = `${file}.tmp`;
-  try {
-    await rm(temporary, { force: true });
-    const output = createWriteStream(temporary, { flags: 'wx', flush: true });
-    await pipeline(Readable.from(lines, { objectMode: false }), createGzip({ level: 1 }), output);
-    await rename(temporary, file);
-    return output.bytesWritten;
-  } catch (error) {
-    await rm(temporary, { force: true }).catch(() => {});
-    throw error;
-  }
+  await rm(temporary, { force: true });
+  const output = createWriteStream(temporary, { flags: 'wx', flush: true });
+  await writeAtomically(file, temporary, () =>
+    pipeline(Readable.from(lines, { objectMode: false }), createGzip({ level: 1 }), output),
+  );
+  return output.bytesWritten;
 }

@@ -4,7 +4,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { answerHalfClosed } from '../../../common/http/half-open.ts';
-import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import { codeOf, type Log, LogThrottle, messageOf } from '../../../common/log.ts';
 import type { Settings } from '../../config/settings.ts';
 import { admit, limitClients } from './client-limits.ts';
 import { Port } from './port.ts';
@@ -139,7 +139,7 @@ export async function readCertificate(certFile: string, keyFile: string): Promis
     createSecureContext({ cert, key });
     return { certFile, keyFile, cert, key };
   } catch (error) {
-    const isForbidden = error instanceof Error && 'code' in error && error.code === 'EACCES';
+    const isForbidden = codeOf(error) === 'EACCES';
     const advice = isForbidden
       ? 'the user who runs the monitor must be able to read both'
       : 'both must be PEM files that belong together';

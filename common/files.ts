@@ -1,0 +1,77 @@
+import { open, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { codeOf } from './log.ts';
+
+/** For `catch`: returns null if the file or its folder does not exist, and throws any other error. */
+export function nullIfMissing(error: unknown): null {
+  if (codeOf(error) === 'ENOENT') return null;
+  throw error;
+}
+
+/** Returns a text that changes whenever the file is replaced, is written to, or gets other permissions. */
+export async function fileStamp(file: string): Promise<string> {
+  const found = await stat(file, { bigint: true }).catch(() => null);
+  return found === null ? 'none' : [found.dev, found.ino, found.size, found.mtimeNs, found.ctimeNs].join(' ');
+}
+
+/** Lets `write` create `temporary`, and renames that to `file`. A failure leaves no temporary file. */
+export async function writeAtomically(
+  file: string,
+  temporary: string,
+  write: () => Promise<void>,
+): Promise<void> {
+  try {
+    await write();
+    await rename(temporary, file);
+  } catch (error) {
+    await rm(temporary, { force: true }).catch(() => {});
+    throw error;
+  }
+}
+
+/** Replaces a file in one step where that is possible, so that a crash leaves the old or the new content. */
+export async function replaceFile(file: string, content: Buffer): Promise<void> {
+  // Replace the target of a symbolic link, not the link.
+  const target = await realpath(file).catch(() => file);
+  const found = await stat(target).catch(() => undefined);
+  // Renaming onto a device like /dev/null would replace the device.
+  if (found?.isCharacterDevice()) return writeFile(target, content);
+  if (found !== undefined && !found.isFile()) throw new Error('it exists, but is not a regular file');
+  const temporary = path.join(path.dirname(target), `.${path.basename(target)}.${process.pid}.tmp`);
+  try {
+    await writeAtomically(target, temporary, () => writeDurably(temporary, content));
+  } catch (error) {
+    if (found === undefined || !isFixedInPlace(error)) throw error;
+    await overwrite(target, content);
+  }
+}
+
+/**
+ * Returns true if the file cannot be replaced, because its folder is read-only or it is mounted into a
+ * container. It is then overwritten in place, as the Go monitor does.
+ */
+const isFixedInPlace = (error: unknown): boolean => /^(EACCES|EPERM|EROFS|EBUSY)$/.test(codeOf(error));
+
+/** Writes first and truncates afterwards, so that the file keeps its space on the disk. */
+async function overwrite(file: string, content: Buffer): Promise<void> {
+  const handle = await open(file, 'r+');
+  try {
+    await handle.writeFile(content);
+    await handle.truncate(content.length);
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
+
+async function writeDurably(file: string, content: Buffer): Promise<void> {
+  const handle = await open(file, 'w', 0o644);
+  try {
+    // Other programs read these files, so the umask must not apply.
+    await handle.chmod(0o644);
+    await handle.writeFile(content);
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
