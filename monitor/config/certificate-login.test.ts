@@ -222,9 +222,9 @@ function follow(t: TestContext, initial: OpsSettings) {
     ops = changed;
     feed.reconfigure(options());
   };
-  const files = new CredentialFiles({ inUse: () => ops, onChange, log, checkIntervalMs: 20 });
+  const files = new CredentialFiles({ inUse: () => ops, onChange, log });
   feed.start();
-  files.start();
+  files.start(20);
   t.after(() => {
     files.stop();
     return feed.stop();

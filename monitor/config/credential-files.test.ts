@@ -26,10 +26,9 @@ function follow(t: TestContext) {
     inUse: looking,
     onChange: (ops) => taken.push(ops),
     log,
-    checkIntervalMs: 5,
   });
   t.after(() => files.stop());
-  files.start();
+  files.start(5);
   /** Waits until the files have been checked a few more times. */
   const looked = (): Promise<void> => {
     const before = looks;

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { nullIfMissing } from '../../common/files.ts';
-import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import { type Log, messageOf } from '../../common/log.ts';
 import { UNDECODABLE } from '../../common/text-encoding.ts';
 import {
   type ClientCertificate,
@@ -11,13 +11,12 @@ import {
   parseClientCertificate,
   validityProblem,
 } from '../../common/traffic-ops/client-certificate.ts';
+import { FileWatcher } from './file-watcher.ts';
 import type { OpsSettings } from './settings.ts';
 import { readText } from './text-file.ts';
 
 /** The credentials that the files of `credentialsDir` hold. */
 export type Credentials = Partial<Pick<OpsSettings, 'username' | 'password' | 'ca'>>;
-
-const CHECK_INTERVAL_MS = 5000;
 
 /**
  * Reads the Traffic Ops credentials from a directory such as a mounted Secret. Missing and empty files are
@@ -78,73 +77,42 @@ export interface CredentialFilesOptions {
   /** Receives the current settings with the new credentials. */
   readonly onChange: (settings: OpsSettings) => void;
   readonly log: Log;
-  readonly checkIntervalMs?: number;
 }
 
-/** Polls the credential files, because a changed Secret sends no signal. */
-export class CredentialFiles {
-  readonly #options: CredentialFilesOptions;
-  readonly #throttle = new LogThrottle();
-  #certificateFailed = false;
-  #timer: NodeJS.Timeout | null = null;
-
+/** Watches the files with the credentials and the client certificate. */
+export class CredentialFiles extends FileWatcher {
   constructor(options: CredentialFilesOptions) {
-    this.#options = options;
+    const onProblem = (reason: string): void => options.log.error(reason);
+    super({ reload: () => reloadCredentials(options), onProblem, toleratesOneFailure: true });
   }
+}
 
-  start(): void {
-    this.#timer = setInterval(() => void this.#check(), this.#options.checkIntervalMs ?? CHECK_INTERVAL_MS);
-  }
-
-  stop(): void {
-    if (this.#timer !== null) clearInterval(this.#timer);
-  }
-
-  async #check(): Promise<void> {
-    const { inUse, onChange, log } = this.#options;
-    const before = inUse();
-    const certificate = await this.#renewedCertificate(before);
-    const now = {
-      ...before,
-      ...(await this.#credentials(before)),
-      ...(certificate && { clientCertificate: certificate }),
-    };
-    // A SIGHUP may have read them in the meantime.
-    if (isDeepStrictEqual(now, before) || inUse() !== before) return;
+/** Applies what is usable, and then throws the problems of the rest. */
+async function reloadCredentials({ inUse, onChange, log }: CredentialFilesOptions): Promise<void> {
+  const before = inUse();
+  const problems: string[] = [];
+  const certificate = await renewedCertificate(before).catch((error: unknown): undefined => {
+    problems.push(
+      `cannot reload the client certificate for Traffic Ops: ${messageOf(error)}; the last good one stays in use`,
+    );
+  });
+  const credentials = await readCredentials(before.credentialsDir).catch((error: unknown): undefined => {
+    problems.push(
+      `the credentials of Traffic Ops cannot be read again: ${messageOf(error)}; the old ones stay in use`,
+    );
+  });
+  const now = { ...before, ...credentials, ...(certificate && { clientCertificate: certificate }) };
+  // A SIGHUP may have read them in the meantime.
+  if (!isDeepStrictEqual(now, before) && inUse() === before) {
     if (certificate !== undefined) log.info(`loaded ${certificateSummary(certificate)}`);
     onChange(now);
   }
+  if (problems.length > 0) throw new Error(problems.join('; '));
+}
 
-  async #credentials({ credentialsDir }: OpsSettings): Promise<Credentials> {
-    try {
-      return await readCredentials(credentialsDir);
-    } catch (error) {
-      this.#report(
-        `the credentials of Traffic Ops cannot be read again: ${messageOf(error)}; the old ones stay in use`,
-      );
-      return {};
-    }
-  }
-
-  /** Returns undefined unless the files hold a new, usable pair. */
-  async #renewedCertificate(inUse: OpsSettings): Promise<ClientCertificate | undefined> {
-    try {
-      const found = await readClientCertificate(inUse, null);
-      checkReplacement(inUse.clientCertificate, found, Date.now());
-      this.#certificateFailed = false;
-      return isDeepStrictEqual(found, inUse.clientCertificate) ? undefined : found;
-    } catch (error) {
-      // The first failure may only mean that one file is new and the other not yet.
-      if (this.#certificateFailed)
-        this.#report(
-          `cannot reload the client certificate for Traffic Ops: ${messageOf(error)}; the last good one stays in use`,
-        );
-      this.#certificateFailed = true;
-      return undefined;
-    }
-  }
-
-  #report(message: string): void {
-    if (this.#throttle.shouldLog('credentials', message, performance.now())) this.#options.log.error(message);
-  }
+/** Returns undefined if the files have the pair in use. @throws Error if they must not replace it */
+async function renewedCertificate(inUse: OpsSettings): Promise<ClientCertificate | undefined> {
+  const found = await readClientCertificate(inUse, null);
+  checkReplacement(inUse.clientCertificate, found, Date.now());
+  return isDeepStrictEqual(found, inUse.clientCertificate) ? undefined : found;
 }

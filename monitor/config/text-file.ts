@@ -1,8 +1,9 @@
 import { type FSWatcher, watch } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf } from '../../common/log.ts';
+import { fileStamp } from '../../common/files.ts';
 import { decodeText } from '../../common/text-encoding.ts';
+import { FileWatcher } from './file-watcher.ts';
 
 /**
  * Reads a text file in UTF-8 or UTF-16, with or without a byte order mark. Windows editors and shells save
@@ -23,8 +24,6 @@ export interface WatchedFileOptions {
 /** Changes come in bursts: a file is truncated, then written; a ConfigMap is swapped by several renames. */
 const SETTLE_MS = 50;
 
-const CHECK_INTERVAL_MS = 5000;
-
 /** Every file that we read is much smaller. */
 const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
@@ -34,102 +33,69 @@ const MAX_FILE_BYTES = 64 * 1024 * 1024;
  */
 export class WatchedFile {
   readonly #options: WatchedFileOptions;
-  #watcher: FSWatcher | null = null;
-  #checkTimer: NodeJS.Timeout | null = null;
-  #settleTimer: NodeJS.Timeout | null = null;
-  #content: string | null = null;
-  #stamp = '';
-  #problem: string | null = null;
-  /** Reads run one after the other. */
-  #reading: Promise<void> = Promise.resolve();
+  readonly #watcher: FileWatcher;
+  #folder: FSWatcher | null = null;
+  #settleTimer: NodeJS.Timeout | undefined;
+  #loaded: { readonly stamp: string; readonly content: string } | null = null;
+  /** An event forces a read, because two quick writes can leave the same stamp. */
+  #hasEvent = false;
   #isStopped = false;
 
   constructor(options: WatchedFileOptions) {
     this.#options = options;
+    const onProblem = (reason: string): void => {
+      // After a problem the content is reported again, even if it has not changed.
+      this.#loaded = null;
+      if (!this.#isStopped) options.onProblem(reason);
+    };
+    this.#watcher = new FileWatcher({ reload: () => this.#read(), onProblem, repeatMs: Infinity });
   }
 
   /** Reads the file now, and again after each change. Never throws: errors go to `onProblem`. */
-  async start(): Promise<void> {
-    this.#watchFolder();
-    const { checkIntervalMs = CHECK_INTERVAL_MS } = this.#options;
-    this.#checkTimer = setInterval(() => this.#check(), checkIntervalMs);
-    this.#checkTimer.unref();
-    await this.#queueRead();
+  start(): Promise<void> {
+    this.#watcher.start(this.#options.checkIntervalMs);
+    return this.#watcher.reload();
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#watcher?.close();
-    if (this.#checkTimer !== null) clearInterval(this.#checkTimer);
-    if (this.#settleTimer !== null) clearTimeout(this.#settleTimer);
+    this.#folder?.close();
+    this.#watcher.stop();
+    clearTimeout(this.#settleTimer);
   }
 
   #watchFolder(): void {
     try {
-      const watcher = watch(path.dirname(this.#options.path), { persistent: false }, () => this.#settle());
-      watcher.on('error', () => this.#stopWatching(watcher));
-      this.#watcher = watcher;
+      this.#folder = watch(path.dirname(this.#options.path), { persistent: false }, () => this.#settle());
+      this.#folder.on('error', () => {
+        this.#folder?.close();
+        this.#folder = null;
+      });
     } catch {
-      // The folder may appear later; until then the regular checks have to find changes.
-      this.#watcher = null;
+      // The folder may appear later; until then polling has to find changes.
     }
   }
 
-  #stopWatching(watcher: FSWatcher): void {
-    watcher.close();
-    if (this.#watcher === watcher) this.#watcher = null;
-  }
-
   #settle(): void {
-    if (this.#isStopped) return;
     this.#settleTimer ??= setTimeout(() => {
-      this.#settleTimer = null;
-      void this.#queueRead();
+      this.#settleTimer = undefined;
+      this.#hasEvent = true;
+      void this.#watcher.reload();
     }, SETTLE_MS);
-  }
-
-  #check(): void {
-    if (this.#watcher === null) this.#watchFolder();
-    this.#reading = this.#reading.then(async () => {
-      if ((await this.#stampNow()) !== this.#stamp) await this.#read();
-    });
-  }
-
-  #queueRead(): Promise<void> {
-    this.#reading = this.#reading.then(() => this.#read());
-    return this.#reading;
   }
 
   async #read(): Promise<void> {
     if (this.#isStopped) return;
-    const { path: file, onContent, onProblem } = this.#options;
-    try {
-      const { size } = await stat(file);
-      if (size > MAX_FILE_BYTES) throw new Error(`it has ${size} bytes; the limit is ${MAX_FILE_BYTES}`);
-      // Get the stamp before the content, so that the next check finds a change made in between.
-      this.#stamp = await this.#stampNow();
-      const content = await readText(file);
-      this.#problem = null;
-      if (content === this.#content || this.#isStopped) return;
-      this.#content = content;
-      onContent(content);
-    } catch (error) {
-      const reason = messageOf(error);
-      if (reason === this.#problem || this.#isStopped) return;
-      this.#problem = reason;
-      // After a problem the content is reported again, even if it has not changed.
-      this.#content = null;
-      onProblem(reason);
-    }
-  }
-
-  /** Changes whenever the file is replaced or written to. */
-  async #stampNow(): Promise<string> {
-    try {
-      const { ino, dev, size, mtimeNs } = await stat(this.#options.path, { bigint: true });
-      return [dev, ino, size, mtimeNs].join(' ');
-    } catch {
-      return 'none';
-    }
+    if (this.#folder === null) this.#watchFolder();
+    const { path: file, onContent } = this.#options;
+    // Get the stamp before the content, so that the next poll finds a change made in between.
+    const stamp = await fileStamp(file);
+    if (stamp === this.#loaded?.stamp && !this.#hasEvent) return;
+    this.#hasEvent = false;
+    const { size } = await stat(file);
+    if (size > MAX_FILE_BYTES) throw new Error(`it has ${size} bytes; the limit is ${MAX_FILE_BYTES}`);
+    const content = await readText(file);
+    if (content !== this.#loaded?.content && !this.#isStopped) onContent(content);
+    this.#loaded = { stamp, content };
   }
 }

@@ -41,9 +41,9 @@ describe("a site's certificate files", { skip }, () => {
     await start();
     const before = files.current;
     writeFileSync(paths.site_cert_file, next.cert);
-    await files.check();
+    await files.reload();
     assert.equal(seen.errors.length, 0);
-    for (let check = 0; check < 2; check++) await files.check();
+    for (let check = 0; check < 2; check++) await files.reload();
     assert.equal(files.current, before);
     assert.equal(seen.errors.length, 1);
     assert.match(
@@ -51,7 +51,7 @@ describe("a site's certificate files", { skip }, () => {
       /site_key_file is not the key of site_cert_file; the last good certificate stays/,
     );
     writeSiteCertificate(folder, next);
-    for (let check = 0; check < 2; check++) await files.check();
+    for (let check = 0; check < 2; check++) await files.reload();
     assert.deepEqual([files.current.pem.cert, seen.changes], [next.cert, 1]);
   });
 
@@ -77,7 +77,7 @@ describe("a site's certificate files", { skip }, () => {
       });
       await start();
       writeSiteCertificate(folder, issue(authority));
-      for (let check = 0; check < 3; check++) await files.check();
+      for (let check = 0; check < 3; check++) await files.reload();
       assert.deepEqual([seen.changes, seen.errors.length], [0, 1]);
       assert.match(seen.errors[0] ?? '', problem);
     });
@@ -94,10 +94,10 @@ describe("a site's certificate files", { skip }, () => {
     const { folder, files, seen, start } = filesOf(t, old, { now: () => nowMs });
     await start();
     writeSiteCertificate(folder, next);
-    for (let check = 0; check < 2; check++) await files.check();
+    for (let check = 0; check < 2; check++) await files.reload();
     assert.match(seen.errors.join(), /not valid before .* the last good certificate stays in use/);
     nowMs = startOf(next);
-    await files.check();
+    await files.reload();
     assert.deepEqual([files.current.pem.cert, seen.changes], [next.cert, 1]);
   });
 
@@ -106,7 +106,7 @@ describe("a site's certificate files", { skip }, () => {
     const { folder, files, seen, start } = filesOf(t, authority.issue('london', { days: -1 }));
     await start();
     writeSiteCertificate(folder, authority.issue('london', { days: -1 }));
-    await files.check();
+    await files.reload();
     assert.equal(seen.changes, 1);
   });
 

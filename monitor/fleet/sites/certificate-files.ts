@@ -1,4 +1,5 @@
-import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import { type Log, messageOf } from '../../../common/log.ts';
+import { FileWatcher } from '../../config/file-watcher.ts';
 import type { SiteSettings } from '../../config/settings.ts';
 import { readText } from '../../config/text-file.ts';
 import { hostsProblem, SiteCertificate } from '../links/certificate.ts';
@@ -15,19 +16,20 @@ export interface CertificateFilesOptions {
   readonly onChange: (current: SiteCertificate) => void;
 }
 
-const CHECK_INTERVAL_MS = 2000;
+const RELOAD_INTERVAL_MS = 2000;
 
 /** Reads a site's three files, and again every few seconds, because a renewal sends no signal. */
 export class CertificateFiles {
   readonly #options: CertificateFilesOptions;
-  readonly #throttle = new LogThrottle();
+  readonly #watcher: FileWatcher;
   #current: SiteCertificate | null = null;
   #texts = '';
-  #problem: string | null = null;
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(options: CertificateFilesOptions) {
     this.#options = options;
+    const onProblem = (reason: string): void =>
+      options.log.error(`${reason}; the last good certificate stays in use until the files are usable`);
+    this.#watcher = new FileWatcher({ reload: () => this.#renew(), onProblem, toleratesOneFailure: true });
   }
 
   /** The last usable content. Call `start` first. */
@@ -39,38 +41,29 @@ export class CertificateFiles {
   /** @throws Error if the files cannot be used. An expired certificate can: the site's own caches need none. */
   async start(): Promise<void> {
     await this.#read();
-    this.#timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS).unref();
+    this.#watcher.start(RELOAD_INTERVAL_MS);
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    this.#watcher.stop();
   }
 
   /** Switches to new content, unless other sites would refuse it and accept the one in use. Never rejects. */
-  async check(): Promise<void> {
-    const { log, onChange } = this.#options;
-    try {
-      if (await this.#read()) {
-        log.info(
-          `this site uses its new certificate files, which are valid until ${this.current.status(0).expires}`,
-        );
-        onChange(this.current);
-      }
-      this.#problem = null;
-      this.#throttle.reset('files');
-    } catch (error) {
-      const problem = messageOf(error);
-      // The first failure may only mean that one file is new and the next not yet.
-      if (problem === this.#problem && this.#throttle.shouldLog('files', problem, performance.now()))
-        log.error(`${problem}; the last good certificate stays in use until the files are usable`);
-      this.#problem = problem;
-    }
+  reload(): Promise<void> {
+    return this.#watcher.reload();
+  }
+
+  async #renew(): Promise<void> {
+    if (!(await this.#read())) return;
+    const { expires } = this.current.status(0);
+    this.#options.log.info(`this site uses its new certificate files, which are valid until ${expires}`);
+    this.#options.onChange(this.current);
   }
 
   /** Checks the files of a reload. @throws Error if they have expired, unless they are already in use */
   async checkReload(settings: SiteSettings): Promise<void> {
     const wanted = new CertificateFiles({ ...this.#options, settings: () => settings });
-    // `check` reports unreadable files, and keeps the last good ones.
+    // `reload` reports unreadable files, and keeps the last good ones.
     if (!(await wanted.#read().catch(() => false))) return;
     const { expires, problem } = wanted.current.status(Date.now());
     if (Date.parse(expires) >= Date.now()) return;

@@ -4,7 +4,8 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { answerHalfClosed } from '../../../common/http/half-open.ts';
-import { codeOf, type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import { codeOf, type Log, messageOf } from '../../../common/log.ts';
+import { FileWatcher } from '../../config/file-watcher.ts';
 import type { Settings } from '../../config/settings.ts';
 import { admit, limitClients } from './client-limits.ts';
 import { Port } from './port.ts';
@@ -179,38 +180,19 @@ function setReadTimeouts(server: Server | SecureServer, limitMs: number): void {
   server.keepAliveTimeout = limitMs;
 }
 
-const CERTIFICATE_CHECK_INTERVAL_MS = 10_000;
+const RENEWAL_INTERVAL_MS = 10_000;
 
 /** Checks regularly for a renewed HTTPS certificate, and switches to it. */
-export class CertificateWatch {
-  readonly #listeners: Pick<Listeners, 'renewCertificate'>;
-  readonly #log: Log;
-  readonly #logThrottle = new LogThrottle();
-  readonly #timer: NodeJS.Timeout;
-
-  constructor(
-    listeners: Pick<Listeners, 'renewCertificate'>,
-    log: Log,
-    intervalMs = CERTIFICATE_CHECK_INTERVAL_MS,
-  ) {
-    this.#listeners = listeners;
-    this.#log = log;
-    this.#timer = setInterval(() => void this.#check(), intervalMs);
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-  }
-
-  async #check(): Promise<void> {
-    try {
-      if (await this.#listeners.renewCertificate()) this.#log.info('HTTPS uses the renewed certificate');
-      this.#logThrottle.reset('certificate');
-    } catch (error) {
-      const reason = messageOf(error);
-      if (this.#logThrottle.shouldLog('certificate', reason, performance.now()))
-        this.#log.error(`the renewed certificate cannot be used, the old one stays in use: ${reason}`);
-    }
+export class CertificateWatch extends FileWatcher {
+  constructor(listeners: Pick<Listeners, 'renewCertificate'>, log: Log, intervalMs = RENEWAL_INTERVAL_MS) {
+    super({
+      reload: async () => {
+        if (await listeners.renewCertificate()) log.info('HTTPS uses the renewed certificate');
+      },
+      onProblem: (reason) =>
+        log.error(`the renewed certificate cannot be used, the old one stays in use: ${reason}`),
+    });
+    this.start(intervalMs);
   }
 }
 
