@@ -2,6 +2,7 @@
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { messageOf } from '../log.ts';
+import { timeText } from '../message-text.ts';
 import { certificatesIn } from '../pem.ts';
 
 export interface ClientCertificate {
@@ -83,8 +84,6 @@ function userOf(certificate: X509Certificate, name: string): string {
 
 const described = ({ user }: ClientCertificate): string =>
   `the client certificate of user ${JSON.stringify(user)}`;
-
-const timeText = (ms: number): string => new Date(ms).toISOString().replace('.000', '');
 
 /** Names the user and the expiry date, for logs. */
 export const certificateSummary = (certificate: ClientCertificate): string =>

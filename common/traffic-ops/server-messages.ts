@@ -1,5 +1,6 @@
 import { topLevelValue } from '../json/document.ts';
 import { Fields } from '../json/fields.ts';
+import { truncated } from '../message-text.ts';
 import { withoutSecrets } from '../secrets.ts';
 
 export interface Alert {
@@ -43,9 +44,7 @@ export function quoteResponse(
   return `: ${JSON.stringify(shorten(clean(body.toString('utf8', 0, MAX_QUOTED_BYTES))))}`;
 }
 
-function shorten(text: string): string {
-  return text.length > 200 ? `${text.slice(0, 200)}…` : text;
-}
+const shorten = (text: string): string => truncated(text, 200);
 
 /**
  * Traffic Ops may send a new cookie with each response, and a document may be decoded after later ones

@@ -1,12 +1,12 @@
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
+import { someNames } from '../../common/message-text.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { type CacheState, hasOwnVerdict, isKnown } from '../health/cache-state.ts';
 import { takeoverText } from '../history/causes/who-polls.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
-import { someNames } from '../pipeline/cache-plan.ts';
 import type { PollReview } from '../pipeline/poll-review.ts';
 import type { MemberReport } from './assignment/member-lease.ts';
 import type { Assignment } from './assignment/offers.ts';

@@ -1,3 +1,4 @@
+import { someNames } from '../../common/message-text.ts';
 import type { CacheStates } from './cache-states.ts';
 
 /** The maximum number of caches listed in a reason, which keeps the log line readable. */
@@ -58,8 +59,7 @@ export class ReadinessGate {
     if (isolated !== null) return isolated;
     const names =
       scope === 'all' ? this.#states.unknown(MAX_NAMES + 1) : this.#states.unpolled(MAX_NAMES + 1);
-    const more = names.length > MAX_NAMES ? ' and more' : '';
-    return `service still starting, some caches unpolled: ${names.slice(0, MAX_NAMES).join(', ')}${more}`;
+    return `service still starting, some caches unpolled: ${someNames(names, MAX_NAMES, ' and more')}`;
   }
 
   #isComplete(scope: GateScope): boolean {

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { counted } from '../../common/message-text.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import {
@@ -162,23 +163,8 @@ function unmeasuredCaches(
     .map(({ name }) => name);
 }
 
-/** A warning about thousands of caches must stay readable. */
-const MAX_NAMES = 5;
 /** The maximum number of warnings about caches that cannot be polled. */
 const MAX_REASONS = 20;
-
-/** Returns a text such as `a, b, c, d, e and 995 more`. */
-export function someNames(names: readonly string[]): string {
-  const more = names.length - MAX_NAMES;
-  return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
-}
-
-/** Returns a text such as `1 cache` or `3 caches`. */
-export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
-
-/** Returns a text such as `1000 caches (a, b, c, d, e and 995 more)`. */
-export const counted = (names: readonly string[], noun = 'cache'): string =>
-  `${plural(names.length, noun)} (${someNames(names)})`;
 
 /** Returns one warning per reason, because a faulty profile may affect thousands of caches. */
 function unpollableWarnings(unpollable: ReadonlyMap<CacheName, string>): readonly string[] {

@@ -1,9 +1,9 @@
 /** Finds caches whose polls are answered by one server, so that a dead one stays available. */
 import type { CacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
 import type { PollTarget, Probe } from '../poll/poll-targets.ts';
-import { counted } from './cache-plan.ts';
 
 interface Request {
   readonly parameter: 'health.polling.url' | 'health.service.url';

@@ -1,8 +1,9 @@
 /** Finds values in Traffic Ops that are valid, but probably not what their author meant. */
+
+import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
 import type { MonitorParameter } from '../../common/snapshot/parameters.ts';
 import { protectionOf } from '../health/protection.ts';
-import { counted } from './cache-plan.ts';
 
 /** Returns a warning for each slip. Those about a profile start with its name. */
 export function slipWarnings(config: MonitoringConfig): readonly string[] {

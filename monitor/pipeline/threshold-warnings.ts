@@ -1,8 +1,8 @@
 import type { CacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import { counted } from '../../common/message-text.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { checkedStat, isBandwidthStat, whyUnchecked } from '../health/thresholds.ts';
-import { counted } from './cache-plan.ts';
 
 /** A finding must last from one review to the next, because a cache that has just started lacks values. */
 const REVIEW_MS = 5000;

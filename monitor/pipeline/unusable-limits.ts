@@ -1,10 +1,10 @@
 /** Finds thresholds and limits that can never apply, given the type, format and timeout of their polls. */
 import type { DeliveryServiceId } from '../../common/ids.ts';
+import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile, Threshold } from '../../common/snapshot/monitoring.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { hasFixedValues } from '../parse/formats.ts';
 import { timeoutOf } from '../poll/poll-targets.ts';
-import { counted } from './cache-plan.ts';
 
 /** Returns a warning for each finding. Those about a profile start with its name. */
 export function unusableLimitWarnings(

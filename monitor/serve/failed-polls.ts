@@ -1,5 +1,6 @@
+import { plural } from '../../common/message-text.ts';
 import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
-import { oneLine, plural } from '../history/causes/texts.ts';
+import { oneLine } from '../history/causes/texts.ts';
 import { causeFirst } from '../ui/page/reasons.ts';
 
 const MAX_CAUSES = 2;

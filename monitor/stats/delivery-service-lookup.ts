@@ -1,6 +1,7 @@
 import { RE2JS } from 're2js';
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
+import { truncated } from '../../common/message-text.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { detached } from './history/entries.ts';
@@ -133,7 +134,7 @@ export function classify(all: readonly HostRegexes[]): RegexClasses {
   for (const { xmlId, regexes } of all) {
     for (const source of regexes) {
       const warn = (reason: string): void => {
-        const name = JSON.stringify(source.length > 100 ? `${source.slice(0, 100)}…` : source);
+        const name = JSON.stringify(truncated(source, 100));
         warnings.push(`delivery service "${xmlId}": the host regex ${name} is ignored: ${reason}`);
       };
       const owner = owners.get(source);

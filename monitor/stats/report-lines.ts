@@ -1,5 +1,6 @@
 import { cacheName, type DeliveryServiceId, deliveryServiceId, monitorName } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
+import { truncated } from '../../common/message-text.ts';
 import type { CacheReport } from './received-reports.ts';
 import type { SummedReports } from './received-sums.ts';
 import { COUNTERS, MAX_RATE, quantized, RATES } from './service-statistics.ts';
@@ -160,4 +161,4 @@ export function parsed(line: string): unknown {
   }
 }
 
-const excerpt = (line: string): string => (line.length <= 80 ? line : `${line.slice(0, 80)}…`);
+const excerpt = (line: string): string => truncated(line, 80);

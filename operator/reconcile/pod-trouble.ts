@@ -1,5 +1,6 @@
 import type { KubeApi } from '../../common/kube/api.ts';
 import { type KubeObject, LEASES, type ObjectMeta, type Stored } from '../../common/kube/objects.ts';
+import { truncated } from '../../common/message-text.ts';
 import { EVENTS } from '../kube/events.ts';
 import { type ContainerStatus, isReady, type PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
@@ -149,8 +150,7 @@ const CHANGING = /\d{4}-\d\d-\d\dT[\d:.]+Z?|[0-9a-f]{32,}/g;
 
 /** Shortens a Kubernetes message to fit into a condition. */
 export function shortened(text: string): string {
-  const lasting = text.replaceAll(CHANGING, '…');
-  return lasting.length <= MAX_CHARACTERS ? lasting : `${lasting.slice(0, MAX_CHARACTERS)}…`;
+  return truncated(text.replaceAll(CHANGING, '…'), MAX_CHARACTERS);
 }
 
 /** The fields of an event that others have written, by either version of the API. */

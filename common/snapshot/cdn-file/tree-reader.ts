@@ -1,4 +1,6 @@
 /** Reads the mappings of a CDN file, and collects every problem with its line. Keys ignore letter case. */
+
+import { someNames, truncated } from '../../message-text.ts';
 import { closestName } from '../../spelling.ts';
 import { UNDECODABLE } from '../../text-encoding.ts';
 import { withoutCredentialsInText } from '../../url-credentials.ts';
@@ -21,8 +23,7 @@ export interface Fields {
 
 /** Quotes a text of the file for a message. It may be a URL in the wrong place. */
 export function quoted(text: string): string {
-  const shown = withoutCredentialsInText(text);
-  return JSON.stringify(shown.length > 80 ? `${shown.slice(0, 80)}…` : shown);
+  return JSON.stringify(truncated(withoutCredentialsInText(text), 80));
 }
 
 export class TreeReader {
@@ -131,7 +132,7 @@ function unknownKey(typed: string, owner: string, known: readonly string[]): str
     rest.length > 0
       ? 'put a colon and a space between key and value'
       : meant === null
-        ? `its keys are ${known.slice(0, 12).join(', ')}${known.length > 12 ? ', …' : ''}`
+        ? `its keys are ${someNames(known, 12, ', …')}`
         : `did you mean ${meant}?`;
   return `${owner} has the unknown key ${quoted(start)}: ${advice}`;
 }

@@ -1,5 +1,6 @@
 import type { CacheName, CdnName } from '../../ids.ts';
 import { type Log, LogThrottle } from '../../log.ts';
+import { someNames } from '../../message-text.ts';
 import { isInterval, MAX_INTERVAL_MS, MIN_INTERVAL_MS } from '../../traffic-ops/backoff.ts';
 import type { Snapshot } from '../monitoring.ts';
 
@@ -84,10 +85,9 @@ export class FeedReport {
 
   /** Cache statuses were applied from a snapshot that is otherwise held back. */
   statusesChanged(cdn: CdnName, statuses: ReadonlyMap<CacheName, string>): void {
-    const some = [...statuses].slice(0, 10).map(([name, status]) => `${name} is ${status}`);
-    const more = statuses.size > some.length ? ', …' : '';
+    const changes = [...statuses].map(([name, status]) => `${name} is ${status}`);
     this.#log.info(
-      `${statuses.size} caches of CDN ${cdn} changed status: ${some.join(', ')}${more}; the rest of the new snapshot is held back`,
+      `${statuses.size} caches of CDN ${cdn} changed status: ${someNames(changes, 10, ', …')}; the rest of the new snapshot is held back`,
     );
   }
 

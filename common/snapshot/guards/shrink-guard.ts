@@ -1,4 +1,5 @@
 import type { CacheName } from '../../ids.ts';
+import { someNames } from '../../message-text.ts';
 import { newNames } from '../cache-identity.ts';
 import { pollingProblem } from '../cache-probes.ts';
 import type { Snapshot } from '../monitoring.ts';
@@ -220,7 +221,7 @@ function pollingProblems(
 function describeLosses({ total, polled, missing, unpollable }: Losses): string {
   const texts: string[] = [];
   if (missing.length > 0) {
-    const some = `${missing.slice(0, 3).join(', ')}${missing.length > 3 ? ', …' : ''}`;
+    const some = someNames(missing, 3, ', …');
     texts.push(`the snapshot lacks ${missing.length} of the ${total} caches (${some})`);
   }
   const [first] = unpollable;

@@ -1,5 +1,5 @@
 import type { CacheName } from '../../../common/ids.ts';
-import { counted } from '../../pipeline/cache-plan.ts';
+import { counted } from '../../../common/message-text.ts';
 
 /** Something that is wrong with one cache. */
 export interface CacheFinding {

@@ -1,6 +1,7 @@
 /** The part of the check that `--poll` adds. */
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
+import { counted, plural, someNames } from '../../../common/message-text.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { Responsibility } from '../../fleet/ownership/responsibility.ts';
 import type { CacheState } from '../../health/cache-state.ts';
@@ -8,7 +9,6 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { statusText } from '../../health/status-text.ts';
 import { passesAllChecks } from '../../health/verdict.ts';
-import { counted, plural, someNames } from '../../pipeline/cache-plan.ts';
 import type { Plan } from '../../plan.ts';
 import { type CacheFinding, findingLines, kindOf } from './cache-findings.ts';
 import type { Report } from './report.ts';

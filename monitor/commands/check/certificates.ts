@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
 import { messageOf } from '../../../common/log.ts';
+import { timeText } from '../../../common/message-text.ts';
 import { certificatesIn } from '../../../common/pem.ts';
 import { hostsOfSite, listedSites } from '../../../common/sites/listed-sites.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
@@ -159,5 +160,3 @@ function datesProblem({ validFromDate: start, validToDate: end }: X509Certificat
 }
 
 const isSoon = (end: Date): boolean => end.getTime() - Date.now() < EXPIRY_WARNING_MS;
-
-const timeText = (time: Date): string => time.toISOString().replace('.000', '');

@@ -1,6 +1,7 @@
 /** `traffic-monitor --check`: the steps of a start, without a listener and without writing. See docs/check.md. */
 import { monitorName } from '../../../common/ids.ts';
 import { messageOf } from '../../../common/log.ts';
+import { plural } from '../../../common/message-text.ts';
 import { pollingProblem } from '../../../common/snapshot/cache-probes.ts';
 import { needsCrConfigServices } from '../../../common/snapshot/cr-config-services.ts';
 import { loadCrConfigServices } from '../../../common/snapshot/feed/load-documents.ts';
@@ -10,7 +11,6 @@ import { readCdnFile } from '../../config/open-cdn-file.ts';
 import type { Environment } from '../../config/read-settings.ts';
 import { cdnFileName, type Settings, shortHostname } from '../../config/settings.ts';
 import { type AssignmentState, MissingAssignmentError } from '../../fleet/plans/group-plan.ts';
-import { plural } from '../../pipeline/cache-plan.ts';
 import { familiesOfHost } from '../../pipeline/host-families.ts';
 import { parameterWarnings } from '../../pipeline/parameter-warnings.ts';
 import { type Plan, planMonitoring } from '../../plan.ts';

@@ -1,7 +1,8 @@
 /** Lists the protections in force. Traffic Ops silently drops a parameter that is in the wrong config file. */
+
+import { counted } from '../../../common/message-text.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { NO_PROTECTION, type Protection, protectionValues } from '../../health/protection.ts';
-import { counted } from '../../pipeline/cache-plan.ts';
 
 /** Returns a line for the profiles that have the same protections, and one for the monitors' profile. */
 export function protectionLines(caches: readonly MonitoredCache[], isFromFile = false): string[] {

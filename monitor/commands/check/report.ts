@@ -1,5 +1,5 @@
 import { type Log, oneLine } from '../../../common/log.ts';
-import { counted, plural } from '../../pipeline/cache-plan.ts';
+import { counted, plural } from '../../../common/message-text.ts';
 
 /** The exit code for each kind of failure; see docs/check.md. Code 1 is left for bugs. */
 export const EXIT_CODES = { files: 2, unreachable: 3, login: 4, snapshot: 5, caches: 6 } as const;

@@ -1,12 +1,12 @@
 import type { CacheName, ProfileName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
+import { counted } from '../../../common/message-text.ts';
 import { THRESHOLD_PREFIX } from '../../../common/snapshot/parameters.ts';
 import { closestName } from '../../../common/spelling.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { checkedStat, rawStat, whyUnchecked } from '../../health/thresholds.ts';
 import type { Vitals } from '../../health/vitals.ts';
 import type { PayloadStats } from '../../parse/sample.ts';
-import { counted } from '../../pipeline/cache-plan.ts';
 import { meantStatistic } from '../../pipeline/parameter-warnings.ts';
 
 /** One threshold of one profile. */

@@ -4,6 +4,7 @@ import type { CallOptions, KubeApi } from '../../../common/kube/api.ts';
 import { AbandonedError, isNotFound } from '../../../common/kube/api-error.ts';
 import { LEASES, type Lease, labelValue, microTime, type ObjectMeta } from '../../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import { truncated } from '../../../common/message-text.ts';
 import type { SiteStatus } from '../../../common/sites/site-status.ts';
 import { type Clock, monotonicClock, systemClock } from '../../../common/time.ts';
 
@@ -205,8 +206,7 @@ function limitedList(cachegroups: readonly CachegroupName[]): string {
   return JSON.stringify(listed);
 }
 
-const truncate = (text: string): string =>
-  text.length > MAX_PROBLEM_LENGTH ? `${text.slice(0, MAX_PROBLEM_LENGTH)}…` : text;
+const truncate = (text: string): string => truncated(text, MAX_PROBLEM_LENGTH);
 
 /**
  * @param holder name and start time of the process

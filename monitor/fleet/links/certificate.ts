@@ -1,5 +1,6 @@
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
+import { timeText } from '../../../common/message-text.ts';
 import { certificatesIn } from '../../../common/pem.ts';
 import type { CertificateStatus } from '../../../common/sites/site-status.ts';
 
@@ -94,7 +95,6 @@ function parse<T>(key: string, read: () => T): T {
 }
 
 const expiryMs = ({ validToDate }: X509Certificate): number => validToDate.getTime();
-const timeText = (ms: number): string => new Date(ms).toISOString().replace('.000', '');
 
 /** Quotes the subject or the issuer of a certificate. */
 export const oneLine = (name = ''): string => JSON.stringify(name.replaceAll('\n', ', ').slice(0, 200));

@@ -1,5 +1,5 @@
+import { someNames } from '../../../common/message-text.ts';
 import { disagreeingSites, type OtherSite, type SiteStatus } from '../../../common/sites/site-status.ts';
-import { someNames } from '../../pipeline/cache-plan.ts';
 
 export type LogLine = readonly [level: 'error' | 'warning' | 'info', text: string];
 

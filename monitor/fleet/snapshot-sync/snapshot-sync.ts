@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName } from '../../../common/ids.ts';
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import { counted, someNames } from '../../../common/message-text.ts';
 import { isAhead } from '../../../common/snapshot/cr-config.ts';
 import { dateOfId, snapshotId } from '../../../common/snapshot/guards/snapshot-id.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { monotonicClock as clock } from '../../../common/time.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import { type NameHere, type OtherSnapshots, withOtherStatuses } from '../../peers/other-snapshots.ts';
-import { counted, someNames } from '../../pipeline/cache-plan.ts';
 import type { Plan } from '../../plan.ts';
 import type { Links } from '../links/links.ts';
 import { type Contact, Contacts, PAUSES_MS } from './contacts.ts';

@@ -1,10 +1,11 @@
 import { isJsonObject } from '../../../common/json/fields.ts';
+import { plural } from '../../../common/message-text.ts';
 import { dateMsOf, withHttpsPorts } from '../../../common/snapshot/cr-config.ts';
 import type { FeedEvent, RejectedSnapshot } from '../../../common/snapshot/feed/feed-setbacks.ts';
 import type { MonitoringConfig, Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { ChangeKind, NewChange } from '../change-log.ts';
 import { describeChanges } from './snapshot-diff.ts';
-import { dateText, durationText, MAX_LINE_LENGTH, MAX_LINES, oneLine, plural, summaryOf } from './texts.ts';
+import { dateText, durationText, MAX_LINE_LENGTH, MAX_LINES, oneLine, summaryOf } from './texts.ts';
 
 /** What a monitor is about to apply. */
 export interface Application {

@@ -1,5 +1,6 @@
 /** Describes what a snapshot changes. Time is linear in the size of the CDN, and the output is bounded. */
 import { getOrCreate } from '../../../common/maps.ts';
+import { plural } from '../../../common/message-text.ts';
 import type {
   CacheServer,
   DeliveryService,
@@ -9,7 +10,7 @@ import type {
   Profile,
 } from '../../../common/snapshot/monitoring.ts';
 import { CACHEGROUPS_PREFIX, MONITOR_PARAMETERS, SITE_PREFIX } from '../../../common/snapshot/parameters.ts';
-import { MAX_LINES, oneLine, otherNames, plural, someNames } from './texts.ts';
+import { MAX_LINES, oneLine, otherNames, someNames } from './texts.ts';
 
 /** The settings of one thing, keyed by their names for people. Undefined means that it is not set. */
 type Values = Readonly<Record<string, unknown>>;

@@ -1,3 +1,5 @@
+import { andMore, someNames as firstNames, plural } from '../../../common/message-text.ts';
+
 /** The limits of a timeline entry. */
 export const MAX_LINE_LENGTH = 250;
 export const MAX_LINES = 20;
@@ -5,8 +7,6 @@ export const MAX_LINES = 20;
 const MAX_NAMES = 3;
 const MAX_NAMES_LENGTH = 100;
 const CONTINUED = '… ';
-
-export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** Returns how many of the names fit into a list of this length, but at least one. */
 function countFitting(names: readonly string[], maxLength: number): number {
@@ -21,12 +21,8 @@ function countFitting(names: readonly string[], maxLength: number): number {
 const countShown = (names: readonly string[]): number =>
   Math.min(MAX_NAMES, countFitting(names, MAX_NAMES_LENGTH));
 
-const andMore = (count: number): string => (count > 0 ? ` and ${count} more` : '');
-
-export function someNames(names: readonly string[]): string {
-  const count = countShown(names);
-  return names.slice(0, count).join(', ') + andMore(names.length - count);
-}
+/** Lists as many names as fit into a timeline entry. */
+export const someNames = (names: readonly string[]): string => firstNames(names, countShown(names));
 
 /** Lists the names that `someNames` leaves out, in lines that continue the one before. */
 export function otherNames(names: readonly string[], maxLines: number): string[] {

@@ -1,4 +1,6 @@
 /** Decides when a group that is deleted or retired may go. */
+
+import { someNames } from '../../../common/message-text.ts';
 import { isReleased } from '../../planning/cdn-plan.ts';
 import { memberName } from '../../resources/names.ts';
 import type { CdnController, CdnView } from '../cdn-controller.ts';
@@ -87,6 +89,6 @@ function successorsWait(
     );
   });
   if (unready.length === 0) return null;
-  const names = `${unready.sort().slice(0, MAX_LISTED).join(', ')}${unready.length > MAX_LISTED ? ' and others' : ''}`;
+  const names = someNames(unready.sort(), MAX_LISTED, ' and others');
   return new WaitError('HandingOver', `it stays until its successors are ready; not ready: ${names}`);
 }

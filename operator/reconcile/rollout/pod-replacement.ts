@@ -1,4 +1,5 @@
 import type { Stored } from '../../../common/kube/objects.ts';
+import { someNames } from '../../../common/message-text.ts';
 import { isReady, type PodObject } from '../../kube/kinds.ts';
 import { memberName, parseMemberName, REVISION_LABEL } from '../../resources/names.ts';
 import { STATE_VOLUME } from '../../resources/pod-template.ts';
@@ -207,7 +208,7 @@ const MAX_LISTED_GROUPS = 5;
 /** Sorted, because stores change their order: otherwise the status of each waiting group would change too. */
 function namesOf(groups: readonly OtherGroup[]): string {
   const names = groups.map(({ live }) => live.metadata.name).sort();
-  return `${names.slice(0, MAX_LISTED_GROUPS).join(', ')}${names.length > MAX_LISTED_GROUPS ? ' and others' : ''}`;
+  return someNames(names, MAX_LISTED_GROUPS, ' and others');
 }
 
 function withCause(name: string, pods: readonly Stored<PodObject>[]): string {

@@ -2,6 +2,7 @@
 
 import { type CacheReach, reachKey } from '../../../common/assignment/reach.ts';
 import type { GroupName } from '../../../common/ids.ts';
+import { plural } from '../../../common/message-text.ts';
 import type { Stall } from '../../api/v1alpha1/trafficmonitorgroup.ts';
 import type { LeaseReport } from '../../leases/lease-report.ts';
 import { parseMemberName } from '../../resources/names.ts';
@@ -147,8 +148,7 @@ function cacheFailures(caches: CacheReach): Failure[] {
     const lost: readonly string[] = [...(unreachable ?? []), ...(reach?.caches.missedCachegroups ?? [])];
     return missedCachegroups.some((cachegroup) => !lost.includes(cachegroup));
   };
-  const count = missed || unanswered;
-  const text = `cannot poll ${count} cache${count === 1 ? '' : 's'}${example === '' ? '' : ` (${example})`}`;
+  const text = `cannot poll ${plural(missed || unanswered, 'cache')}${example === '' ? '' : ` (${example})`}`;
   return [{ subject: 'caches', size: unanswered, text, isReachedBy }];
 }
 

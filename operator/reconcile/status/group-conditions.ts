@@ -5,6 +5,7 @@ import {
   type PlanProblem,
 } from '../../../common/assignment/plan.ts';
 import type { CachegroupName } from '../../../common/ids.ts';
+import { andMore, plural, someNames } from '../../../common/message-text.ts';
 import { CACHEGROUPS_PREFIX } from '../../../common/snapshot/parameters.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type Finding, type Findings, finding } from '../conditions.ts';
@@ -105,7 +106,7 @@ function progressing(facts: ConditionFacts): Finding {
     return finding(
       'True',
       'HandingOver',
-      `${count(handovers, 'cachegroup')} moving between this group and others`,
+      `${plural(handovers, 'cachegroup')} moving between this group and others`,
     );
   }
   const starting = members.filter((member) => member.starting);
@@ -168,11 +169,11 @@ function degraded(facts: ConditionFacts): Finding {
   );
   if (own.length > 0) return finding('True', 'SpecProblem', listProblems(own));
   const more =
-    failoverCount === 0 ? '' : `; it polls ${count(failoverCount, 'cachegroup')} of groups that are down`;
+    failoverCount === 0 ? '' : `; it polls ${plural(failoverCount, 'cachegroup')} of groups that are down`;
   const live =
     silent.length === 0
       ? `all ${members.length} monitors are live`
-      : `${count(silent.length, 'monitor')} starting`;
+      : `${plural(silent.length, 'monitor')} starting`;
   return finding('False', 'AsExpected', `${live}${more}`);
 }
 
@@ -219,8 +220,7 @@ function accessProblems({ members, trafficOps }: ConditionFacts): string | null 
   const lines = [...byProblem].map(
     ([problem, reporters]) => `${reporters.map(({ name }) => name).join(', ')}: ${problem}`,
   );
-  const more = lines.length - MAX_LISTED_PROBLEMS;
-  return `${lines.slice(0, MAX_LISTED_PROBLEMS).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
+  return someProblems(lines);
 }
 
 const CACHEGROUPS_UNKNOWN =
@@ -251,7 +251,7 @@ function coverageComplete(facts: ConditionFacts): Finding {
   const ignored =
     foreign.length === 0
       ? ''
-      : `; cacheGroups and exclude do not apply to cachegroups of other sites: ${listCachegroups(foreign)}; the parameter ${CACHEGROUPS_PREFIX}${own} in ${trafficOps.isFile ? 'the CDN file' : 'Traffic Ops'} pins cachegroups to this site`;
+      : `; cacheGroups and exclude do not apply to cachegroups of other sites: ${someNames(foreign, MAX_LISTED_CACHEGROUPS)}; the parameter ${CACHEGROUPS_PREFIX}${own} in ${trafficOps.isFile ? 'the CDN file' : 'Traffic Ops'} pins cachegroups to this site`;
   return finding('True', 'AllAssigned', `${assigned}${ignored}`);
 }
 
@@ -277,7 +277,7 @@ function failoverPathsOpen(facts: ConditionFacts): Finding {
   return finding(
     'False',
     'NoBackupGroup',
-    `no other group${scope} can reach ${listCachegroups(withoutBackup)}; if this group fails, ${effect}; let another group through their firewalls and access lists`,
+    `no other group${scope} can reach ${someNames(withoutBackup, MAX_LISTED_CACHEGROUPS)}; if this group fails, ${effect}; let another group through their firewalls and access lists`,
   );
 }
 
@@ -291,15 +291,12 @@ function ipFamiliesReachable(lostFamilies: readonly (Family | null)[]): Finding 
     : finding('False', 'NoIPv4', message('IPv4', 'ipv6forboth'));
 }
 
-function listCachegroups(cachegroups: readonly string[]): string {
-  const more = cachegroups.length - MAX_LISTED_CACHEGROUPS;
-  return `${cachegroups.slice(0, MAX_LISTED_CACHEGROUPS).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
-}
+const listProblems = (problems: readonly PlanProblem[]): string =>
+  someProblems(problems.map(describeProblem));
 
-function listProblems(problems: readonly PlanProblem[]): string {
-  const lines = problems.slice(0, MAX_LISTED_PROBLEMS).map(describeProblem);
-  const more = problems.length - lines.length;
-  return `${lines.join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
+function someProblems(lines: readonly string[]): string {
+  const more = andMore(lines.length - MAX_LISTED_PROBLEMS);
+  return lines.slice(0, MAX_LISTED_PROBLEMS).join('; ') + (more && `;${more}`);
 }
 
 /** Lists the members that are not ready, each with the reason. */
@@ -316,5 +313,3 @@ function names(members: readonly MemberFacts[]): string {
 
 const namesWithCause = (silent: readonly MemberFacts[]): string =>
   silent.map(({ name, notReadyReason: why }) => (why === '' ? name : `${name} (${why})`)).join(', ');
-
-const count = (number: number, what: string): string => `${number} ${what}${number === 1 ? '' : 's'}`;

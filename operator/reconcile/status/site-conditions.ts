@@ -1,3 +1,4 @@
+import { someNames } from '../../../common/message-text.ts';
 import type { Split } from '../../../common/sites/split.ts';
 import { SITE_PREFIX } from '../../../common/snapshot/parameters.ts';
 import type { TrafficMonitorGroupStatus } from '../../api/v1alpha1/trafficmonitorgroup.ts';
@@ -128,9 +129,6 @@ function disagreements(others: readonly ReportedSite[]): Finding[] {
 }
 
 function listed(sites: readonly Pick<ReportedSite, 'name' | 'error'>[]): string {
-  const shown = sites
-    .slice(0, MAX_LISTED_SITES)
-    .map(({ name, error }) => (error ? `${name} (${error})` : name));
-  const more = sites.length - shown.length;
-  return `site${sites.length === 1 ? '' : 's'} ${shown.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  const names = sites.map(({ name, error }) => (error ? `${name} (${error})` : name));
+  return `site${sites.length === 1 ? '' : 's'} ${someNames(names, MAX_LISTED_SITES)}`;
 }
