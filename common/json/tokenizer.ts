@@ -25,6 +25,9 @@ export class JsonLimitError extends Error {
   override readonly name = 'JsonLimitError';
 }
 
+/** The limit that was exceeded is `maxDepth`. */
+export class JsonDepthError extends JsonLimitError {}
+
 export interface JsonLimits {
   readonly maxDepth?: number;
   /** Applies to the whole document. Values are estimated by counting commas and brackets. */
@@ -173,7 +176,7 @@ export class Tokenizer {
         listener?.comma(this.#depth - 1, at - 1);
       } else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
         this.#values++;
-        if (this.#depth === maxDepth) throw new JsonLimitError(`nested deeper than ${maxDepth} levels`);
+        if (this.#depth === maxDepth) throw new JsonDepthError(`nested deeper than ${maxDepth} levels`);
         listener?.open(this.#depth, at - 1);
         this.#depth++;
       } else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) {

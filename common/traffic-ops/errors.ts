@@ -5,6 +5,8 @@ export type TrafficOpsErrorKind =
   | 'config'
   /** No complete response: connection refused or reset, DNS failure, untrusted certificate, or timeout. */
   | 'network'
+  /** The server refused the client certificate in the TLS handshake, or requires one. */
+  | 'certificate'
   /** The response exceeds the size limit. */
   | 'too-large'
   /** The response has an error status. */
@@ -54,9 +56,8 @@ export const retryAfterOf = (error: unknown): number =>
 /** Returns true if Traffic Ops or its proxy refuses the password, the client certificate or the session. */
 export function refusesCredentials(error: unknown): error is TrafficOpsError {
   if (!(error instanceof TrafficOpsError)) return false;
-  const { kind, status, message } = error;
-  if (kind === 'network') return message.includes('TLS alert "');
-  return status === 401 || (kind === 'login' && (status === 400 || status === 403));
+  const { kind, status } = error;
+  return kind === 'certificate' || status === 401 || (kind === 'login' && (status === 400 || status === 403));
 }
 
 /** Returns true if Traffic Ops responded, even if the response is unusable. */

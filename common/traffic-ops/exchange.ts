@@ -112,7 +112,7 @@ export class HttpExchange {
     this.#agent?.destroy();
   }
 
-  /** @throws TrafficOpsError of kind `network`, `too-large` or `aborted`; a status is never an error here */
+  /** @throws TrafficOpsError of kind `network`, `certificate`, `too-large` or `aborted`; a status is never an error here */
   async send(request: Request): Promise<HttpResponse> {
     const startMs = performance.now();
     if (startMs - this.#connectedMs > MAX_CONNECTION_AGE_MS) {
@@ -190,7 +190,7 @@ export class HttpExchange {
     if (alert !== undefined) {
       const { clientCertificate } = this.#options;
       const why = clientCertificate ? refusalReason(clientCertificate, true, Date.now()) : NEEDS_CERTIFICATE;
-      return new TrafficOpsError('network', `${what}: TLS alert "${alert}"; ${why}`);
+      return new TrafficOpsError('certificate', `${what}: TLS alert "${alert}"; ${why}`);
     }
     const remedy = UNKNOWN_AUTHORITY.has(codeOf(error)) ? `; ${TRUST_AUTHORITY}` : '';
     return new TrafficOpsError('network', `${what}: ${timeout}${reason}${remedy}`);

@@ -40,6 +40,7 @@ export interface KeysRead<Table extends KeyTable> {
   readonly warnings: KeyWarnings;
   /** One message for each invalid key. Such a key keeps its previous value. */
   readonly problems: string[];
+  readonly invalidKeys: readonly string[];
 }
 
 /** Names the file's JSON schema, for editors. */
@@ -62,7 +63,7 @@ export function readKeys<Table extends KeyTable>(
   const values = new Map(Object.entries(table).map(([name, key]) => [name, key.initial]));
   const unknownKeys = new Set<string>();
   const garbledKeys = new Set<string>();
-  const problems: string[] = [];
+  const invalid: { name: string; problem: string }[] = [];
   for (const member of membersOf(text, file)) {
     const name = names.get(member.key.toLowerCase());
     const key = name === undefined ? undefined : table[name];
@@ -72,7 +73,7 @@ export function readKeys<Table extends KeyTable>(
     }
     const value = key.read(member.value, values.get(name));
     if (typeof member.value === 'string' && member.value.includes(UNDECODABLE)) garbledKeys.add(name);
-    if (value === undefined) problems.push(problemOf(member, key));
+    if (value === undefined) invalid.push({ name, problem: problemOf(member, key) });
     else values.set(name, value);
   }
   // Each value comes from the key's own `initial` or `read`, so the map has the types of the table.
@@ -82,7 +83,8 @@ export function readKeys<Table extends KeyTable>(
       unknownKeys: Object.freeze([...unknownKeys]),
       garbledKeys: Object.freeze([...garbledKeys]),
     }),
-    problems,
+    problems: invalid.map(({ problem }) => problem),
+    invalidKeys: invalid.map(({ name }) => name),
   };
 }
 

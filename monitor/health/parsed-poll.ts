@@ -17,6 +17,8 @@ export interface ParsedPoll {
   readonly monotonicMs: number;
   /** The poll failed on this monitor's side, for example because of too many open files (D153). */
   readonly isUnsent?: true;
+  /** The payload exceeds a limit of the parser. */
+  readonly isTooLarge?: true | undefined;
   readonly durationMs: number;
   /** The `Date` header in ms since the epoch, if the response has one. */
   readonly dateMs?: number | undefined;

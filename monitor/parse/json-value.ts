@@ -1,7 +1,7 @@
 /** Reads the JSON object at the start of a response, within the limits. */
 import { isJsonObject, type JsonObject } from '../../common/json/fields.ts';
 import { parseLargeJson } from '../../common/json/large-json.ts';
-import { JsonLimitError, Tokenizer } from '../../common/json/tokenizer.ts';
+import { JsonDepthError, JsonLimitError, Tokenizer } from '../../common/json/tokenizer.ts';
 import { finish, type Work } from '../../common/work.ts';
 import { MAX_NESTING, MAX_STRING_BYTES } from './limits.ts';
 import { reasonOf, TooLarge, typeName, Unreadable } from './unreadable.ts';
@@ -33,7 +33,7 @@ export function* readLargeJsonObject(
   try {
     return asObject((yield* parseLargeJson(body, options)).value);
   } catch (error) {
-    const isTooLarge = error instanceof JsonLimitError && !error.message.startsWith('nested');
+    const isTooLarge = error instanceof JsonLimitError && !(error instanceof JsonDepthError);
     throw isTooLarge ? new TooLarge(error.message) : invalidJson(error);
   }
 }

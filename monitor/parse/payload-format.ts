@@ -1,6 +1,6 @@
 import { finish, type Work } from '../../common/work.ts';
 import type { ParseOutcome, Payload, PayloadFormat, Sample } from './sample.ts';
-import { reasonOf } from './unreadable.ts';
+import { isTooLarge, reasonOf } from './unreadable.ts';
 
 /**
  * Creates a payload format from a reader that throws `Unreadable`. Every error becomes an error outcome, even a
@@ -15,7 +15,7 @@ export function payloadFormat(
       const reading = readSample(payload);
       return { kind: 'sample', sample: 'next' in reading ? yield* reading : reading };
     } catch (error) {
-      return { kind: 'error', reason: reasonOf(error) };
+      return { kind: 'error', reason: reasonOf(error), ...(isTooLarge(error) && { isTooLarge: true }) };
     }
   }
   return { name, parse: (payload) => finish(read(payload)), read };

@@ -56,7 +56,7 @@ export interface Payload {
 export type ParseOutcome =
   | { readonly kind: 'sample'; readonly sample: Sample }
   /** The reason is published in the cache's status. It is the Go monitor's text if there is one. */
-  | { readonly kind: 'error'; readonly reason: string };
+  | { readonly kind: 'error'; readonly reason: string; readonly isTooLarge?: true };
 
 /** One payload format. Parsing never throws: unreadable input gives an error outcome. */
 export interface PayloadFormat {

@@ -42,7 +42,11 @@ export function withErrorPrefix<T>(prefix: () => string, read: () => T): T {
 }
 
 export const withPrefix = (prefix: string, error: unknown): Unreadable =>
-  new Unreadable(prefix + reasonOf(error));
+  new Unreadable(prefix + reasonOf(error), { cause: error });
+
+/** Returns true for a `TooLarge`, even if it has been given a prefix. */
+export const isTooLarge = (error: unknown): boolean =>
+  error instanceof TooLarge || (error instanceof Unreadable && isTooLarge(error.cause));
 
 /** Returns the message of any thrown value. It is never empty. */
 export function reasonOf(error: unknown): string {

@@ -48,7 +48,7 @@ export class AnswerQueue {
     let step = parsing.next();
     for (; step.done !== true && queued.cpuMs <= MAX_PARSE_CPU_MS; step = parsing.next()) yield;
     const reason = `${TOO_LARGE}: parsing it takes more than ${MAX_PARSE_CPU_MS} ms of CPU time`;
-    yield* handle(step.value ?? { kind: 'error', reason }, result);
+    yield* handle(step.value ?? { kind: 'error', reason, isTooLarge: true }, result);
     if (result.outcome.kind === 'answer') free(result.outcome.body);
   }
 }

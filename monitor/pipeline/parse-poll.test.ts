@@ -65,6 +65,7 @@ describe('the result of a finished poll', () => {
       durationMs: 4.5,
       dateMs: undefined,
       pathMs: undefined,
+      isTooLarge: undefined,
     });
   });
 

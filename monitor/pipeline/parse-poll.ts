@@ -55,6 +55,7 @@ export function toParsedPoll(
     durationMs,
     dateMs: outcome.kind === 'answer' ? outcome.dateMs : undefined,
     pathMs: outcome.kind === 'answer' ? outcome.pathMs : undefined,
+    isTooLarge: parsed.kind === 'error' ? parsed.isTooLarge : undefined,
     outcome: parsed.kind === 'error' ? { kind: 'error', ...errorOf(parsed.reason, probe, outcome) } : parsed,
   };
 }

@@ -11,7 +11,6 @@ import { isLastSentPollRecent } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
-import { TOO_LARGE } from '../parse/unreadable.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
 import { GzipGuard } from '../poll/gzip-guard.ts';
@@ -211,7 +210,7 @@ export class PollProcessor {
     this.gzip.record(result, failure === null);
     const isEvicted = outcome.kind === 'failure' && outcome.failure.isEvicted === true;
     const reason = parsed.outcome.kind === 'error' ? parsed.outcome.reason : '';
-    if (failure === 'too_large' || reason.includes(TOO_LARGE))
+    if (failure === 'too_large' || parsed.isTooLarge)
       this.costly.warnOfSize(cache, poller, reason, isEvicted, result.monotonicMs);
     let poll = parsed;
     // These failures are the monitor's fault, so a cache keeps its verdict for a while.

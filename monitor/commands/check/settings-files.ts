@@ -73,9 +73,9 @@ async function readSeparately(
     }
   });
   const ops = await readAgain(files.opsCfg, report, async (text) => {
-    const { values, warnings, problems } = readKeys(OPS_KEYS, text, files.opsCfg, IGNORED);
+    const { values, warnings, invalidKeys } = readKeys(OPS_KEYS, text, files.opsCfg, IGNORED);
     const partial = { ...values, ...warnings };
-    const lacksUrl = !hasSource(values) && !problems.some((problem) => /^"url"/i.test(problem));
+    const lacksUrl = !hasSource(values) && !invalidKeys.includes('url');
     if (lacksUrl && monitor !== null && !(await hasSnapshot(monitor)))
       reportRefusal(urlMissing(files.opsCfg, partial), report);
     return readOpsSettings(files.opsCfg, environment).catch((error: unknown) => {
