@@ -36,7 +36,7 @@ export function buildFeedOptions(
     shrinkHoldMs: monitor.snapshotShrinkHoldMs,
     maxBytes: monitor.trafficOpsMaxBytes,
     pollingProtocol: monitor.cachePollingProtocol,
-    needsHeldDates: monitor.distributedPolling,
+    needsHeldBackDates: monitor.distributedPolling,
     historyCount: monitor.crConfigHistoryCount,
   };
 }

@@ -120,7 +120,7 @@ function toPending({ metadata, status = {} }: TrafficMonitorGroup, settingsHash:
       "this release's operator has not reported on the group yet; if this lasts, check the operator's pods, and that the CRD is that of this version";
     return { name, state: 'rolling-out', reason: 'NotObserved', message };
   }
-  // Only its successors can hold up a retired group. Its own problems end with it.
+  // Only its successors can delay a retired group. Its own problems end with it.
   if ((status.retired || isRetired({ metadata })) && ready.reason !== 'SuccessorReachesLess') {
     const progressing = conditionOf('Progressing');
     const message = progressing?.reason === 'HandingOver' ? progressing.message : 'the group is retired';

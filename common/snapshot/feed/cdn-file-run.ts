@@ -44,7 +44,7 @@ export class CdnFileRun {
       let offered: FileVersion | null = null;
       for (let waitedMs = 0; !this.#signal.aborted; waitedMs += READ_EVERY_MS) {
         const version = await file.read();
-        // Offering a version again confirms it, or continues its hold or trial.
+        // Offering a version again confirms it, or continues to hold it back or try it.
         const isDue = waitedMs >= this.#intake.intervalMs || this.#state.pause.signal.aborted;
         if (version !== null && (version !== offered || isDue)) {
           this.#state.pause = new AbortController();
@@ -73,7 +73,7 @@ export class CdnFileRun {
       state.addHistory(problem, '', stats, nowMs);
       if (!(error instanceof SnapshotRejected)) {
         const dateMs = 'text' in version ? Math.floor(version.changedMs / 1000) * 1000 : null;
-        state.shrinkGuard.clearLost();
+        state.shrinkGuard.clearHeldBack();
         state.setbacks.reject({ kind: 'refused', dateMs, reason: problem, untilMs: null }, null, nowMs);
       }
       await this.#intake.useBackups();

@@ -15,7 +15,7 @@ export interface CdnFinderOptions {
   readonly configuredCdn: CdnName | undefined;
   readonly monitorName: string;
   /** The time for which Traffic Ops must keep reporting a different CDN before the monitor switches to it. */
-  readonly holdMs: number;
+  readonly holdBackMs: number;
   readonly now: () => number;
 }
 
@@ -80,17 +80,17 @@ export class CdnFinder {
   #isRepeated(cdn: CdnName): boolean {
     const repeats = this.#other?.cdn === cdn ? this.#other.repeats + 1 : 0;
     this.#other = { cdn, repeats };
-    return repeats * LOOKUP_INTERVAL_MS >= this.#options.holdMs;
+    return repeats * LOOKUP_INTERVAL_MS >= this.#options.holdBackMs;
   }
 
   /** @param kept the CDN that stays in force for now, or null if the reported one is used */
   #warn({ cdn, matches }: OwnCdn, kept: CdnName | null): void {
-    const { report, configuredCdn, monitorName, holdMs } = this.#options;
+    const { report, configuredCdn, monitorName, holdBackMs } = this.#options;
     if (kept !== null) {
       report.warnOnce(
         'cdn',
         `in Traffic Ops ${monitorName} is now in CDN ${cdn}`,
-        `CDN ${kept} stays in force; the monitor changes to CDN ${cdn} if Traffic Ops repeats this for ${Math.ceil(holdMs / LOOKUP_INTERVAL_MS)} min`,
+        `CDN ${kept} stays in force; the monitor changes to CDN ${cdn} if Traffic Ops repeats this for ${Math.ceil(holdBackMs / LOOKUP_INTERVAL_MS)} min`,
       );
       return;
     }

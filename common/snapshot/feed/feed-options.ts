@@ -54,7 +54,7 @@ export interface TrafficOpsFeedOptions {
   /** Decides which caches monitors can poll; default: `both`. */
   readonly pollingProtocol?: PollingProtocol;
   /** True delivers the snapshot in force again for each one that is held back, even if no status changes. */
-  readonly needsHeldDates?: boolean;
+  readonly needsHeldBackDates?: boolean;
   /** The number of entries in `history()`, at least 1. */
   readonly historyCount: number;
   readonly log: Log;
@@ -65,7 +65,7 @@ export interface TrafficOpsFeedOptions {
    * @param monitoringDocument the monitoring config as Traffic Ops sent it
    */
   readonly onSnapshot: (snapshot: Snapshot, monitoringDocument: GzippedDocument) => void | Promise<void>;
-  /** Called when an outage, a hold or a refusal begins or ends, before any snapshot that follows from it. */
+  /** Called when an outage or a rejection begins or ends, before any snapshot that follows from it. */
   readonly onEvent?: ((event: FeedEvent) => void) | undefined;
   /** Timeout of one request. Defaults to 10 s, as in the Go monitor. */
   readonly requestTimeoutMs?: number;

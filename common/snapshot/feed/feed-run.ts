@@ -66,7 +66,7 @@ export class FeedRun {
       report: this.#report,
       configuredCdn: configuredCdnOf(options),
       monitorName,
-      holdMs: options.shrinkHoldMs,
+      holdBackMs: options.shrinkHoldMs,
       now,
     });
   }

@@ -29,7 +29,7 @@ async function started(t: TestContext) {
   return { ...harness, events, serve };
 }
 
-test('a hold is reported once, is no outage, and ends before its snapshot is delivered', async (t) => {
+test('a held-back snapshot is reported once, is no outage, and is released before it is delivered', async (t) => {
   const { trafficOps, feed, options, events, serve } = await started(t);
   serve(101, 5);
   await until(() => events.length > 0);
@@ -44,7 +44,7 @@ test('a hold is reported once, is no outage, and ends before its snapshot is del
   assert.equal(feed.status.rejected, undefined);
 });
 
-test('a held snapshot is withdrawn when its caches are back, even without a new date', async (t) => {
+test('a held-back snapshot is withdrawn when its caches are back, even without a new date', async (t) => {
   const { events, serve } = await started(t);
   serve(100, 5);
   await until(() => events.length > 0);
@@ -82,7 +82,7 @@ for (const [what, fault] of [
   });
 }
 
-test('one failure is no outage; an outage begins at its first failure, and pauses a hold', async () => {
+test('one failure is no outage; an outage begins at its first failure, and pauses the wait of a held-back snapshot', async () => {
   const events: FeedEvent[] = [];
   const setbacks = new Setbacks((event) => events.push(event));
   const document = await GzippedDocument.of(Buffer.from('{}'));

@@ -3,14 +3,14 @@ import type { CrConfigStats, Snapshot } from '../monitoring.ts';
 
 /** The newest snapshot of Traffic Ops, while it is not in force. All times are in ms since 1970. */
 export interface RejectedSnapshot {
-  /** A held snapshot is valid, but loses many caches. A refused one is unusable. */
+  /** A held-back snapshot is valid, but loses many caches. A refused one is unusable. */
   readonly kind: 'held' | 'refused';
   /** Null if the documents are unreadable, or have no date. */
   readonly dateMs: number | null;
   readonly reason: string;
-  /** Since when snapshots have been held, or refused, without a break. */
+  /** Since when snapshots have been held back, or refused, without a break. */
   readonly sinceMs: number;
-  /** When a hold will end by itself, or null if it will not or Traffic Ops is down. */
+  /** When a held-back snapshot will apply by itself, or null if it will not or Traffic Ops is down. */
   readonly untilMs: number | null;
 }
 
@@ -18,7 +18,7 @@ export interface RejectedSnapshot {
 export type FeedEvent = { readonly timeMs: number } & (
   | { readonly kind: 'down'; readonly reason: string }
   | { readonly kind: 'up'; readonly sinceMs: number }
-  /** A held snapshot that is `released` is applied next. */
+  /** A held-back snapshot that is `released` is applied next. */
   | { readonly kind: 'rejected' | 'released' | 'withdrawn'; readonly snapshot: RejectedSnapshot }
   /** The snapshot that was in force before this process started. It is not applied. */
   | { readonly kind: 'found'; readonly snapshot: Pick<Snapshot, 'crConfig' | 'monitoring'> }
@@ -29,8 +29,8 @@ export class Setbacks {
   readonly #onEvent: (event: FeedEvent) => void;
   #outage: { readonly sinceMs: number; failures: number } | null = null;
   #rejected: RejectedSnapshot | null = null;
-  /** The monitoring config of the held snapshot. It can change without a new date. */
-  #held: GzippedDocument | null = null;
+  /** The monitoring config of the held-back snapshot. It can change without a new date. */
+  #heldBack: GzippedDocument | null = null;
 
   constructor(onEvent: (event: FeedEvent) => void) {
     this.#onEvent = onEvent;
@@ -60,7 +60,7 @@ export class Setbacks {
     if (before?.kind === 'held' && !continues)
       this.#onEvent({ kind: 'withdrawn', timeMs: nowMs, snapshot: before });
     this.#rejected = { ...news, sinceMs: continues ? before.sinceMs : nowMs };
-    this.#held = news.kind === 'held' ? monitoring : null;
+    this.#heldBack = news.kind === 'held' ? monitoring : null;
     if (!continues || before.dateMs !== news.dateMs)
       this.#onEvent({ kind: 'rejected', timeMs: nowMs, snapshot: this.#rejected });
   }
@@ -70,9 +70,9 @@ export class Setbacks {
     this.#responded(nowMs);
     const before = this.#rejected;
     const isReleased =
-      before?.dateMs === dateMs && monitoring !== null && this.#held?.equals(monitoring) === true;
+      before?.dateMs === dateMs && monitoring !== null && this.#heldBack?.equals(monitoring) === true;
     this.#rejected = null;
-    this.#held = null;
+    this.#heldBack = null;
     if (before !== null)
       this.#onEvent({ kind: isReleased ? 'released' : 'withdrawn', timeMs: nowMs, snapshot: before });
   }

@@ -108,9 +108,9 @@ export class FeedState {
 
   /** Call when a readable snapshot must not replace the one in force. */
   recordRejection(problem: string, stats: CrConfigStats, monitoring: GzippedDocument, nowMs: number): void {
-    const { hold } = this.shrinkGuard;
-    const { reason = problem, untilMs = null } = hold ?? {};
-    const kind = hold === null ? 'refused' : 'held';
+    const { heldBack } = this.shrinkGuard;
+    const { reason = problem, untilMs = null } = heldBack ?? {};
+    const kind = heldBack === null ? 'refused' : 'held';
     this.setbacks.reject({ kind, dateMs: dateMsOf(stats), reason, untilMs }, monitoring, nowMs);
   }
 
@@ -118,7 +118,7 @@ export class FeedState {
   withdrawRejection(nowMs: number): void {
     this.lastError = null;
     this.reachable = true;
-    this.shrinkGuard.clearLost();
+    this.shrinkGuard.clearHeldBack();
     this.setbacks.accept(null, null, nowMs);
   }
 
@@ -146,7 +146,7 @@ export class FeedState {
       trafficOpsReachable: this.reachable,
       acceptedAt: this.accepted?.acceptedAt ?? null,
       remoteAddress: this.remoteAddress,
-      heldBackCaches: this.shrinkGuard.lost,
+      heldBackCaches: this.shrinkGuard.heldBack?.lost ?? 0,
       ...(this.isFileMissing && { isFileMissing: true }),
       ...(rejected && { rejected, isRejecting }),
     };

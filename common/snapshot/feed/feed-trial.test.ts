@@ -89,7 +89,7 @@ test('other snapshots get no trial, nor one that changes the polls of only a qua
   await until(() => trials.count > 0);
 });
 
-test('a hold time of 0 turns the trial off', async (t) => {
+test('snapshot_shrink_hold_ms 0 turns the trial off', async (t) => {
   const { snapshots, trials, serve } = await started(t, { shrinkHoldMs: 0 });
   serve(typo);
   await until(() => hasTypo(snapshots.at(-1)));

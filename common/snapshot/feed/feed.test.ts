@@ -88,11 +88,11 @@ test('snapshots are delivered one at a time, in order, and a failing consumer do
 });
 
 test('a snapshot that has lost many caches is held back, and accepted later', async (t) => {
-  const holdMs = 20_000;
+  const holdBackMs = 20_000;
   let skippedMs = 0;
   const clock = { ...systemClock, now: () => Date.now() + skippedMs };
   const many = monitoringWithCaches(40);
-  const { trafficOps, feed, snapshots, logLines } = await started(t, { shrinkHoldMs: holdMs, clock });
+  const { trafficOps, feed, snapshots, logLines } = await started(t, { shrinkHoldMs: holdBackMs, clock });
   trafficOps.monitoring = JSON.stringify(many);
   await until(() => snapshots.at(-1)?.monitoring.caches.size === 40);
   trafficOps.monitoring = JSON.stringify(monitoringWithCaches(20));
@@ -106,7 +106,7 @@ test('a snapshot that has lost many caches is held back, and accepted later', as
     skippedMs += 1000;
     return snapshots.at(-1)?.monitoring.caches.size === 20;
   });
-  assert.ok(skippedMs >= holdMs / 2, `${skippedMs} ms`);
+  assert.ok(skippedMs >= holdBackMs / 2, `${skippedMs} ms`);
   assert.equal(feed.status.heldBackCaches, 0);
   assert.equal(
     logLines.filter((line) => /^warning: .* held back until .* stays in force/.test(line)).length,

@@ -83,12 +83,12 @@ export class SnapshotIntake {
     const failure = refusal === undefined && inForce !== undefined ? await this.#try(inForce, fresh) : null;
     if (failure === 'pending' || this.#signal.aborted) return;
     const nowMs = this.#clock.now();
-    if (refusal !== undefined) state.shrinkGuard.clearLost();
-    const problem =
-      refusal ?? state.shrinkGuard.problem(inForce, fresh, this.#guardConditions(nowMs), failure);
+    if (refusal !== undefined) state.shrinkGuard.clearHeldBack();
+    else state.shrinkGuard.record(inForce, fresh, this.#guardConditions(nowMs), failure);
+    const problem = refusal ?? state.shrinkGuard.heldBack?.problem;
     if (problem !== undefined) {
       state.recordRejection(problem, crConfig.stats, monitoring.document, nowMs);
-      if (state.shrinkGuard.lost > 0) await this.#applyStatuses(fresh);
+      if (state.shrinkGuard.heldBack !== null) await this.#applyStatuses(fresh);
       throw new SnapshotRejected(problem, crConfig.stats, remoteAddress);
     }
     state.addHistory(null, remoteAddress, crConfig.stats, nowMs);
@@ -114,7 +114,7 @@ export class SnapshotIntake {
     const fresh = { crConfig, monitoring: monitoring.value };
     const isRisky = (before: Documents): boolean =>
       (pollChanges(before, fresh) ?? lostPolls(before, fresh, this.#pollingProtocol)) !== undefined;
-    if (this.#state.shrinkGuard.lost > 0) this.#report.released(cdn);
+    if (this.#state.shrinkGuard.heldBack !== null) this.#report.released(cdn);
     if (this.#options.shrinkHoldMs === 0 || !isRisky(snapshot)) return undefined;
     const { caches } = snapshot.monitoring;
     const renamed = newNames(caches, fresh.monitoring.caches);
@@ -164,9 +164,9 @@ export class SnapshotIntake {
   }
 
   #guardConditions(nowMs: number): GuardConditions {
-    const { shrinkHoldMs: holdMs } = this.#options;
+    const { shrinkHoldMs: holdBackMs } = this.#options;
     return {
-      holdMs,
+      holdBackMs,
       intervalMs: this.intervalMs,
       nowMs,
       pollingProtocol: this.#pollingProtocol,
@@ -189,11 +189,11 @@ export class SnapshotIntake {
     const backup = await this.#backups.loadSince(nowMs - RECENT_BACKUP_MS);
     if (backup === null || backup.crConfig.stats.CDN_name !== cdn) return;
     const conditions = this.#guardConditions(nowMs);
-    const holdMs = conditions.holdMs - (nowMs - backup.inForceMs);
+    const holdBackMs = conditions.holdBackMs - (nowMs - backup.inForceMs);
+    const guard = new ShrinkGuard();
+    if (holdBackMs > 0) guard.record(backup, fresh, { ...conditions, holdBackMs });
     const problem =
-      holdMs > 0
-        ? new ShrinkGuard().problem(backup, fresh, { ...conditions, holdMs })
-        : lostPolls(backup, fresh, conditions.pollingProtocol);
+      holdBackMs > 0 ? guard.heldBack?.problem : lostPolls(backup, fresh, conditions.pollingProtocol);
     if (problem !== undefined || !(await this.#skipsTrial(backup, fresh))) await this.#acceptCopy(backup);
     else this.#options.onEvent?.({ kind: 'found', timeMs: nowMs, snapshot: backup });
   }
@@ -214,7 +214,7 @@ export class SnapshotIntake {
     let { snapshot, monitoringDocument } = accepted;
     const statuses = changedStatuses(snapshot.monitoring, fresh, this.#pollingProtocol);
     const hasNewDate = snapshot.heldBack?.date !== (fresh.crConfig.stats.date ?? 0);
-    if (statuses.size > 0 || (hasNewDate && this.#options.needsHeldDates)) {
+    if (statuses.size > 0 || (hasNewDate && this.#options.needsHeldBackDates)) {
       if (statuses.size > 0) monitoringDocument = await withStatuses(monitoringDocument, statuses);
       snapshot = whileHeldBack({ ...snapshot, monitoring: await loadMonitoring(monitoringDocument) }, fresh);
       this.#state.accepted = { ...accepted, snapshot, monitoringDocument };

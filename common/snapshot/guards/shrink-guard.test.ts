@@ -7,7 +7,7 @@ import { replaceStatuses } from '../edit-monitoring.ts';
 import type { CacheServer, Profile } from '../monitoring.ts';
 import { changedStatuses, type GuardedSnapshot, ShrinkGuard } from './shrink-guard.ts';
 
-const conditions = { holdMs: 60_000, intervalMs: 10_000, nowMs: 0, pollingProtocol: 'both' } as const;
+const conditions = { holdBackMs: 60_000, intervalMs: 10_000, nowMs: 0, pollingProtocol: 'both' } as const;
 
 const profile = profileName('EDGE1');
 
@@ -62,7 +62,12 @@ const noUrl: Changes = { profile: { pollingUrl: '' } };
 const off: Changes = { status: 'ADMIN_DOWN' };
 
 describe('a snapshot is compared with the one in force', () => {
-  const rows: readonly [what: string, before: GuardedSnapshot, after: GuardedSnapshot, isHeld: boolean][] = [
+  const rows: readonly [
+    what: string,
+    before: GuardedSnapshot,
+    after: GuardedSnapshot,
+    isHeldBack: boolean,
+  ][] = [
     ['half of the caches are gone', caches(0, 100), caches(0, 50), true],
     ['half are missing from the CDN snapshot', caches(0, 100), caches(0, 100, { forRouters: 50 }), true],
     [
@@ -159,9 +164,9 @@ describe('a snapshot is compared with the one in force', () => {
       true,
     ],
   ];
-  for (const [what, before, after, isHeld] of rows) {
-    test(`${what}: ${isHeld ? 'it is held back' : 'it is accepted at once'}`, () => {
-      assert.equal(new ShrinkGuard().problem(before, after, conditions) !== undefined, isHeld);
+  for (const [what, before, after, isHeldBack] of rows) {
+    test(`${what}: ${isHeldBack ? 'it is held back' : 'it is accepted at once'}`, () => {
+      assert.equal(problemAfter(new ShrinkGuard(), before, after, conditions) !== undefined, isHeldBack);
     });
   }
 });
@@ -169,10 +174,10 @@ describe('a snapshot is compared with the one in force', () => {
 test('caches that have lost the only address family that is polled cannot be polled', () => {
   const before = caches(0, 4, { addresses: ['192.0.2.1/24', '2001:db8::1/64'] });
   const after = caches(0, 4, { addresses: ['2001:db8::1/64'] });
-  assert.equal(new ShrinkGuard().problem(before, after, conditions), undefined);
+  assert.equal(problemAfter(new ShrinkGuard(), before, after, conditions), undefined);
   const ipv4Only = { ...conditions, pollingProtocol: 'ipv4only' } as const;
   assert.match(
-    new ShrinkGuard().problem(before, after, ipv4Only) ?? '',
+    problemAfter(new ShrinkGuard(), before, after, ipv4Only) ?? '',
     /^with the new snapshot, monitors could not poll 4 of 4 caches \(edge-0: it has no IPv4 service address, .*\): held back until/,
   );
 });
@@ -180,39 +185,39 @@ test('caches that have lost the only address family that is polled cannot be pol
 test('while monitors could not poll the caches, it is held back indefinitely', () => {
   const guard = new ShrinkGuard();
   const check = (nowMs: number, changes: Changes) =>
-    guard.problem(caches(0, 4), caches(0, 4, changes), { ...conditions, nowMs });
-  for (let nowMs = 0; nowMs < 10 * conditions.holdMs; nowMs += conditions.intervalMs)
+    problemAfter(guard, caches(0, 4), caches(0, 4, changes), { ...conditions, nowMs });
+  for (let nowMs = 0; nowMs < 10 * conditions.holdBackMs; nowMs += conditions.intervalMs)
     assert.match(check(nowMs, noUrl) ?? '', /held back until Traffic Ops is corrected; .* must be ONLINE/);
-  assert.equal(check(10 * conditions.holdMs, { ...noUrl, status: 'ONLINE' }), undefined);
+  assert.equal(check(10 * conditions.holdBackMs, { ...noUrl, status: 'ONLINE' }), undefined);
 });
 
 test('the time in which caches could not be polled does not count when they are missing', () => {
   const guard = new ShrinkGuard();
   const check = (nowMs: number, after: GuardedSnapshot) =>
-    guard.problem(caches(0, 100), after, { ...conditions, nowMs });
-  const { holdMs, intervalMs } = conditions;
+    problemAfter(guard, caches(0, 100), after, { ...conditions, nowMs });
+  const { holdBackMs, intervalMs } = conditions;
   let nowMs = 0;
-  for (; nowMs < 2 * holdMs; nowMs += intervalMs) check(nowMs, caches(0, 100, noUrl));
-  for (; nowMs < 3 * holdMs - intervalMs; nowMs += intervalMs)
+  for (; nowMs < 2 * holdBackMs; nowMs += intervalMs) check(nowMs, caches(0, 100, noUrl));
+  for (; nowMs < 3 * holdBackMs - intervalMs; nowMs += intervalMs)
     assert.match(check(nowMs, caches(0, 50)) ?? '', /lacks 50 of the 100 caches/);
   assert.equal(check(nowMs, caches(0, 50)), undefined);
 });
 
 test('the first snapshot is always accepted', () => {
-  assert.equal(new ShrinkGuard().problem(undefined, caches(0, 1), conditions), undefined);
+  assert.equal(problemAfter(new ShrinkGuard(), undefined, caches(0, 1), conditions), undefined);
 });
 
-test('with a hold time of 0, all are accepted at once', () => {
-  const never = { ...conditions, holdMs: 0 };
+test('with snapshot_shrink_hold_ms 0, all are accepted at once', () => {
+  const never = { ...conditions, holdBackMs: 0 };
   for (const after of [caches(0, 1), caches(0, 100, noUrl)])
-    assert.equal(new ShrinkGuard().problem(caches(0, 100), after, never), undefined);
+    assert.equal(problemAfter(new ShrinkGuard(), caches(0, 100), after, never), undefined);
 });
 
 /** Returns a guard for 100 caches, and a function that checks a snapshot with the first `to` of them. */
 function guarded() {
   const guard = new ShrinkGuard();
   const check = (nowMs: number, to = 50) =>
-    guard.problem(caches(0, 100), caches(0, to), { ...conditions, nowMs });
+    problemAfter(guard, caches(0, 100), caches(0, to), { ...conditions, nowMs });
   return { guard, check };
 }
 
@@ -220,16 +225,16 @@ test('it is accepted when Traffic Ops has repeated it for long enough', () => {
   const { guard, check } = guarded();
   for (let nowMs = 1000; nowMs < 61_000; nowMs += conditions.intervalMs)
     assert.match(check(nowMs) ?? '', /lacks 50 of the 100 caches .* until 1970-01-01T00:01:01\.000Z/);
-  assert.equal(guard.lost, 50);
+  assert.equal(guard.heldBack?.lost ?? 0, 50);
   assert.equal(check(61_000), undefined);
-  assert.equal(guard.lost, 0);
+  assert.equal(guard.heldBack?.lost ?? 0, 0);
 });
 
 test('one good response restarts the timer', () => {
   const { guard, check } = guarded();
   for (let nowMs = 0; nowMs < 50_000; nowMs += conditions.intervalMs) check(nowMs);
   assert.equal(check(50_000, 100), undefined);
-  assert.equal(guard.lost, 0);
+  assert.equal(guard.heldBack?.lost ?? 0, 0);
   assert.notEqual(check(60_000), undefined);
 });
 
@@ -287,3 +292,8 @@ test('a cache that could not be polled with the old snapshot is not switched on'
   assert.equal(changedStatuses({ caches: old, profiles: inForce.profiles }, fresh, 'both').size, 2);
   assert.equal(changedStatuses({ caches: old, profiles: withoutUrl }, fresh, 'both').size, 0);
 });
+
+function problemAfter(guard: ShrinkGuard, ...input: Parameters<ShrinkGuard['record']>): string | undefined {
+  guard.record(...input);
+  return guard.heldBack?.problem;
+}

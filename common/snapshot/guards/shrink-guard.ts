@@ -37,7 +37,7 @@ export interface GuardedSnapshot {
 
 export interface GuardConditions {
   /** The time for which caches must stay missing. 0 disables the guard. */
-  readonly holdMs: number;
+  readonly holdBackMs: number;
   /** Time between polls of Traffic Ops. */
   readonly intervalMs: number;
   readonly nowMs: number;
@@ -54,10 +54,14 @@ export interface TrialFailure {
   readonly reason: string;
 }
 
-export interface Hold {
+export interface HeldBack {
+  /** The number of caches that the snapshot loses. */
+  readonly lost: number;
   /** What the snapshot loses. */
   readonly reason: string;
-  /** In ms since 1970, or null if the hold lasts until Traffic Ops is corrected. */
+  /** The reason, with how long it applies and what to do. */
+  readonly problem: string;
+  /** In ms since 1970, or null if it is held back until Traffic Ops is corrected. */
   readonly untilMs: number | null;
 }
 
@@ -74,45 +78,39 @@ export interface Hold {
 export class ShrinkGuard {
   /** The time for which Traffic Ops has omitted the caches and when it last did, or null if it does not. */
   #missing: { readonly forMs: number; readonly lastMs: number } | null = null;
-  #lost = 0;
-  #hold: Hold | null = null;
+  #heldBack: HeldBack | null = null;
 
-  /** Null unless a snapshot is held back. */
-  get hold(): Hold | null {
-    return this.#lost > 0 ? this.#hold : null;
-  }
-
-  /** The number of caches lost in the held-back snapshot, or 0 if none is held back. */
-  get lost(): number {
-    return this.#lost;
+  /** Null unless the latest snapshot is held back. */
+  get heldBack(): HeldBack | null {
+    return this.#heldBack;
   }
 
   /**
-   * Checks the latest snapshot from Traffic Ops. A long gap between responses counts only as one slow
+   * Records the latest snapshot from Traffic Ops. A long gap between responses counts only as one slow
    * response, because the database may still be under repair during an outage.
    * @param failure the result of the snapshot's trial, if it has failed one
-   * @returns the reason to hold the snapshot back, or undefined to accept it
    */
-  problem(
+  record(
     inForce: GuardedSnapshot | undefined,
     fresh: GuardedSnapshot,
-    { holdMs, intervalMs, nowMs, pollingProtocol, isFile = false }: GuardConditions,
+    { holdBackMs, intervalMs, nowMs, pollingProtocol, isFile = false }: GuardConditions,
     failure: TrialFailure | null = null,
-  ): string | undefined {
-    if (inForce === undefined || isSame(inForce, fresh)) return this.#accept();
+  ): void {
+    const missing = this.#missing;
+    this.#missing = this.#heldBack = null;
+    if (inForce === undefined || isSame(inForce, fresh)) return;
     const losses = lossesOf(inForce, fresh, pollingProtocol);
     const lost = losses.missing.length + losses.unpollable.length + (failure?.lost ?? 0);
     const isBroken = failure !== null || stopsPolls(losses.unpollable.length, losses.polled);
-    if (holdMs === 0 || !(isBroken || isMassLoss(lost, losses.total))) return this.#accept();
-    const { forMs, lastMs } = this.#missing ?? { forMs: 0, lastMs: nowMs };
+    if (holdBackMs === 0 || !(isBroken || isMassLoss(lost, losses.total))) return;
+    const { forMs, lastMs } = missing ?? { forMs: 0, lastMs: nowMs };
     const countedMs = Math.min(Math.max(0, nowMs - lastMs), Math.max(2 * intervalMs, SLOW_RESPONSE_MS));
-    // Time spent with unpollable caches does not count towards the hold for missing ones.
-    this.#missing = { forMs: isBroken ? 0 : forMs + countedMs, lastMs: nowMs };
-    const leftMs = holdMs - this.#missing.forMs;
-    if (leftMs <= 0) return this.#accept();
-    this.#lost = lost;
+    // Time spent with unpollable caches does not count towards the wait for missing ones.
+    const missingMs = isBroken ? 0 : forMs + countedMs;
+    const leftMs = holdBackMs - missingMs;
+    if (leftMs <= 0) return;
+    this.#missing = { forMs: missingMs, lastMs: nowMs };
     const reason = [describeLosses(losses), failure?.reason].filter(Boolean).join('; ');
-    this.#hold = { reason, untilMs: isBroken ? null : nowMs + leftMs };
     const source = isFile ? 'the file' : 'Traffic Ops';
     const untilCorrected =
       failure === null
@@ -122,17 +120,13 @@ export class ShrinkGuard {
       ? untilCorrected
       : `until ${new Date(nowMs + leftMs).toISOString()}, or until ${source} has them again`;
     const offline = isFile ? '' : '; OFFLINE does not apply, because snapshots omit such caches';
-    return `${reason}: held back ${end}; to take a cache out meanwhile, use ADMIN_DOWN, which applies immediately${offline}; to use the whole snapshot now, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
+    const problem = `${reason}: held back ${end}; to take a cache out meanwhile, use ADMIN_DOWN, which applies immediately${offline}; to use the whole snapshot now, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
+    this.#heldBack = { lost, reason, problem, untilMs: isBroken ? null : nowMs + leftMs };
   }
 
-  /** Call when the latest snapshot is rejected for another reason. The hold timer keeps its value. */
-  clearLost(): void {
-    this.#lost = 0;
-  }
-
-  #accept(): undefined {
-    this.#missing = null;
-    this.#lost = 0;
+  /** Call when the latest snapshot is rejected for another reason. The time counted so far stays. */
+  clearHeldBack(): void {
+    this.#heldBack = null;
   }
 }
 

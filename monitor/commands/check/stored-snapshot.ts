@@ -62,16 +62,16 @@ export async function warnIfHeldBack(
   if (stored?.crConfig.stats.CDN_name !== fresh.cdn) return;
   const previous = { cdn: fresh.cdn, stats: stored.crConfig.stats, acceptedAt: stored.inForceMs };
   const isFile = fresh.source === 'file';
-  const conditions = {
+  const guard = new ShrinkGuard();
+  guard.record(stored, fresh, {
     isFile,
-    holdMs: monitor.snapshotShrinkHoldMs,
+    holdBackMs: monitor.snapshotShrinkHoldMs,
     intervalMs: monitor.monitorConfigPollingIntervalMs,
     nowMs,
     pollingProtocol: monitor.cachePollingProtocol,
-  };
+  });
   const problem =
-    crConfigProblem(fresh.crConfig.stats, isFile ? undefined : previous, nowMs) ??
-    new ShrinkGuard().problem(stored, fresh, conditions);
+    crConfigProblem(fresh.crConfig.stats, isFile ? undefined : previous, nowMs) ?? guard.heldBack?.problem;
   if (problem !== undefined)
     report.warn(`a running monitor keeps the snapshot in its backup files instead of this one: ${problem}`);
 }

@@ -61,7 +61,7 @@ async function fetchDocuments(
     report,
     configuredCdn: configuredCdn === '' ? undefined : cdnName(configuredCdn),
     monitorName,
-    holdMs: 0,
+    holdBackMs: 0,
     now: Date.now,
   });
   const cdn = await finder.find(signal);

@@ -45,7 +45,7 @@ export class SnapshotCauses {
   #found: Documents | null = null;
   /** The newest snapshot that this or another monitor has applied. */
   #newest: { readonly dateMs: number; readonly timeMs: number; readonly entry: SnapshotEntry } | null = null;
-  #held: RejectedSnapshot | null = null;
+  #heldBack: RejectedSnapshot | null = null;
   #released: RejectedSnapshot | null = null;
   #unusable: string | null = null;
 
@@ -69,7 +69,7 @@ export class SnapshotCauses {
       });
     } else {
       const { snapshot } = event;
-      this.#held = kind === 'rejected' && snapshot.kind === 'held' ? snapshot : null;
+      this.#heldBack = kind === 'rejected' && snapshot.kind === 'held' ? snapshot : null;
       this.#released = kind === 'released' ? snapshot : null;
       if (kind === 'rejected')
         this.#log(snapshot.kind, snapshot.dateMs, timeMs, textOf(rejectionText(snapshot)));
@@ -133,11 +133,11 @@ export class SnapshotCauses {
 
   #logOwn(before: Documents, after: Snapshot, timeMs: number, notes: readonly string[]): void {
     const changes = describeChanges(withHttpsPorts(before), withHttpsPorts(after));
-    const [dateMs, held, released] = [dateOf(after) ?? 0, this.#held, this.#released];
+    const [dateMs, heldBack, released] = [dateOf(after) ?? 0, this.#heldBack, this.#released];
     this.#released = null;
     const isSameDate = dateOf(before) === dateMs;
-    if (isSameDate && held !== null) {
-      this.#logPart(changes, held.dateMs, 'only its statuses; the rest is held back', timeMs);
+    if (isSameDate && heldBack !== null) {
+      this.#logPart(changes, heldBack.dateMs, 'only its statuses; the rest is held back', timeMs);
       return;
     }
     // A poll can pair a new date with the old monitoring config, so the changes may come one poll later.

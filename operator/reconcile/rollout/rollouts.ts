@@ -160,7 +160,7 @@ export class Rollouts {
       if (plan.name === name || live === undefined) return [];
       const isReturning =
         inactiveGroups?.has(plan.name) === true && liveness.isLive(memberName(plan.name, 0), nowMs());
-      // The rollout of a paused group must not hold up the others.
+      // The rollout of a paused group must not delay the others.
       return [{ live, pods, record: state === 'paused' ? undefined : record, isReturning, stalledReason }];
     });
   }
