@@ -46,7 +46,7 @@ export class LogThrottle {
   }
 
   /** Returns true if this failure should be logged now, and records the time if so. */
-  shouldLog(topic: string, cause: string, now: number): boolean {
+  admit(topic: string, cause: string, now: number): boolean {
     const causes = this.#loggedAt.get(topic) ?? new Map<string, number>();
     this.#loggedAt.set(topic, causes);
     const last = causes.get(cause);

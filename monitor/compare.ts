@@ -27,7 +27,7 @@ async function compare(options: CompareOptions, ended: AbortSignal): Promise<Exi
     const sampleMs = monotonicNow();
     const [our, their] = await Promise.all([fetcher.fetch(ours), fetcher.fetch(theirs)]);
     newest = run.record({ ours: our, theirs: their }, sampleMs);
-    for (const line of report.linesOf(newest, sampleMs)) console.log(line);
+    for (const line of report.record(newest, sampleMs)) console.log(line);
     const pauseMs = Math.max(0, sampleMs + intervalMs - monotonicNow());
     // An abort only ends the pause; the loop condition handles it.
     await sleep(pauseMs, undefined, { signal: ended }).catch(() => {});

@@ -244,7 +244,7 @@ export class Operator {
       this.#firstSeen.forget(uid);
       for (const member of this.#liveness.members)
         if (parseMemberName(member).group === name) this.#forget(member);
-    } else this.#firstSeen.of(uid, performance.now());
+    } else this.#firstSeen.record(uid, performance.now());
     this.#enqueue(name, object.spec.cdn);
   }
 

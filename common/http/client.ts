@@ -50,7 +50,7 @@ export type HttpResponse = Pick<Dispatcher.ResponseData, 'statusCode' | 'headers
 interface Server {
   readonly agent: Agent;
   readonly host: string;
-  /** The value of `hostNames.movesOf` for these connections. */
+  /** The value of `hostNames.trackMoves` for these connections. */
   readonly moves: number;
   usedMs: number;
 }
@@ -116,14 +116,19 @@ export class HttpClient {
     if (this.#isClosed) throw new Error('the client is closed');
     const usedMs = performance.now();
     const known = this.#servers.get(origin);
-    if (known !== undefined && known.moves === hostNames.movesOf(known.host)) {
+    if (known !== undefined && known.moves === hostNames.trackMoves(known.host)) {
       known.usedMs = usedMs;
       return known;
     }
     for (const [other, server] of this.#servers)
       if (server === known || usedMs - server.usedMs > UNUSED_MS) this.#retire(other, server);
     const host = hostOf(origin);
-    const server = { agent: newAgent(origin, this.#options), host, moves: hostNames.movesOf(host), usedMs };
+    const server = {
+      agent: newAgent(origin, this.#options),
+      host,
+      moves: hostNames.trackMoves(host),
+      usedMs,
+    };
     this.#servers.set(origin, server);
     return server;
   }

@@ -79,9 +79,9 @@ describe('a host name', () => {
       at('192.0.2.2'),
     ]) {
       timers.pass(RECHECK_MS);
-      names.movesOf(NAME);
+      names.trackMoves(NAME);
       await end(result);
-      moves.push(names.movesOf(NAME));
+      moves.push(names.trackMoves(NAME));
     }
     assert.deepEqual(moves, [0, 0, 1, 1]);
     assert.equal(lookups.length, 5);

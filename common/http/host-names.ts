@@ -69,7 +69,7 @@ export class HostNames {
    * must be replaced, because the old address may still respond. Call it for each request: it starts the
    * rechecks, and never waits for one.
    */
-  movesOf(host: string): number {
+  trackMoves(host: string): number {
     if (isIP(host) !== 0) return 0;
     const known = this.#known(host);
     const nowMs = this.#timers.now();

@@ -196,7 +196,7 @@ export class Reflector<T extends KubeObject> {
     if (isVersionExpired || error instanceof UnreadableError) this.#resourceVersion = null;
     observer?.failed?.(resource.kind, during);
     const pauseMs = this.#pauseAfter(error);
-    if (!isVersionExpired && this.#logThrottle.shouldLog(this.#topic, messageOf(error), this.#clock.now())) {
+    if (!isVersionExpired && this.#logThrottle.admit(this.#topic, messageOf(error), this.#clock.now())) {
       log.warning(
         `${this.#topic}: ${messageOf(error)}; using the last known state, retrying in ${Math.round(pauseMs)} ms`,
       );

@@ -60,7 +60,7 @@ export class Damping {
    *   the first poll has no rate and always passes.
    * @param hasMoved true if the verdict is that of another address or port. A failure then counts immediately.
    */
-  decides({ cache, family, cause, before }: Finding, isStarting: boolean, hasMoved = false): boolean {
+  countPoll({ cache, family, cause, before }: Finding, isStarting: boolean, hasMoved = false): boolean {
     const polls = this.#pollsOver(family);
     const [from, to] = [levelOver(before, family, cache), levelOf(cause)];
     // The cache asks for this itself, so neither its start nor its end waits.

@@ -39,8 +39,8 @@ export class LeapCheck {
   #excess = 0;
   #stepsSince = 0;
 
-  /** Call this for every step. @param excess its rate divided by the ceiling */
-  isLeap(excess: number): boolean {
+  /** Call this for every step. Returns true for a leap. @param excess its rate divided by the ceiling */
+  addStep(excess: number): boolean {
     const confirmed = ++this.#stepsSince <= CONFIRMING_STEPS ? SURGE_FACTOR * this.#excess : 0;
     if (!(excess > 1)) return false;
     if (excess > MAX_EXCESS) return true;
@@ -58,7 +58,8 @@ export class DipCheck {
   /** Halfway between the two sides of the last fall, by counter. Null while nothing has fallen. */
   #marks: Map<number, number> | null = null;
 
-  isDip(counter: number, before: number, now: number): boolean {
+  /** Call this for every step. Returns true if it belongs to a dip. */
+  addStep(counter: number, before: number, now: number): boolean {
     if (now < before) {
       this.#marks ??= new Map();
       this.#marks.set(counter, (before + now) / 2);

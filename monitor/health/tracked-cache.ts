@@ -186,7 +186,7 @@ export class TrackedCache implements CacheState {
       !isOutdated &&
       !defersToHealthPolls(this, poller, effective) &&
       (finding === null ||
-        this.#damped.decides(
+        this.#damped.countPoll(
           { ...finding, before: this.#baseline(family) },
           this.phase === 'starting',
           this.unproven.includes(family),

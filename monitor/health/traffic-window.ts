@@ -150,8 +150,8 @@ export class TrafficWindow {
     const sent = hasChanged ? this.#sentSince(before, bytesOut) : before.map(() => 0);
     if (hasChanged)
       this.isInterrupted =
-        this.#hasClockJumped(last, time) ||
-        this.#isLeap(sent, reading, elapsedMs + last.errorMs + time.errorMs);
+        this.#trackClockJump(last, time) ||
+        this.#trackLeap(sent, reading, elapsedMs + last.errorMs + time.errorMs);
     const isPossible = !this.isInterrupted && (!hasChanged || sent.some((bytes) => bytes > 0));
     if (isBetterStart || this.#isAfterOutage(elapsedMs)) this.#restart();
     else if (elapsedMs > 0 && isPossible && !this.#isUndated) this.#append(elapsedMs, sent);
@@ -307,12 +307,12 @@ export class TrafficWindow {
       if (now === last) return 0;
       // Traffic Server reports 0 for up to 5 s after it starts. Counting from that 0 would attribute all
       // traffic since the machine booted to a single poll.
-      const isDip = this.#dips.isDip(index, Number(last), Number(now));
+      const isDip = this.#dips.addStep(index, Number(last), Number(now));
       return isDip || last === 0n || now < last ? Number.NaN : Number(now - last);
     });
   }
 
-  #hasClockJumped({ clock: before, stampMs }: ReadingTime, { clock: now }: ReadingTime): boolean {
+  #trackClockJump({ clock: before, stampMs }: ReadingTime, { clock: now }: ReadingTime): boolean {
     if (before === null || now === null) return false;
     // A `Date` that falls behind does no harm, because only timestamps measure steps.
     const hasJumped = isAhead(now, before) || (stampMs !== null && isAhead(before, now));
@@ -320,8 +320,8 @@ export class TrafficWindow {
     return hasJumped && this.#jumpsInARow <= MAX_JUMPS_IN_A_ROW;
   }
 
-  /** @param longestMs the longest time that the step may have taken */
-  #isLeap(sent: readonly number[], { speedsKbps }: Reading, longestMs: number): boolean {
+  /** Returns true for a leap. @param longestMs the longest time that the step may have taken */
+  #trackLeap(sent: readonly number[], { speedsKbps }: Reading, longestMs: number): boolean {
     let excess = 0;
     this.ceiling = 0;
     for (let index = 0; index < sent.length; index++) {
@@ -330,7 +330,7 @@ export class TrafficWindow {
       this.ceiling += ceiling;
       excess = Math.max(excess, ((sent[index] ?? 0) * 1000) / longestMs / ceiling || 0);
     }
-    return this.#leaps.isLeap(excess);
+    return this.#leaps.addStep(excess);
   }
 
   #bytesPerMs(interfaceIndex: number): number {

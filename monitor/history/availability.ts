@@ -74,6 +74,13 @@ class Tally implements Counts {
     this.countedMs = timeMs;
   }
 
+  /** Returns the counts up to now, without changing this tally. */
+  until(nowMs: number): Counts {
+    const copy = Object.assign(new Tally(), this);
+    copy.count(nowMs);
+    return copy;
+  }
+
   /** Adds the counts of another time in the same hour. */
   add(counts: Counts): void {
     for (const key of ['upMs', 'downMs', 'unknownMs', 'outages'] as const) this[key] += counts[key];
@@ -148,8 +155,7 @@ export class CacheHours {
 
   /** Returns all hours in the order in which they were recorded, including the current one. */
   hours(nowMs: number): readonly Hour[] {
-    this.#countUntil(nowMs);
-    return this.#hourMs === null ? this.#past : [...this.#past, this.#current(this.#hourMs)];
+    return this.#hourMs === null ? this.#past : [...this.#past, this.#current(this.#hourMs, nowMs)];
   }
 
   /**
@@ -158,7 +164,7 @@ export class CacheHours {
    * @param justFailed the caches whose latest outage is so new that this monitor may be about to count it. Null
    * if the hours are of an earlier run, which has counted other times than this one.
    */
-  *inherit(hours: readonly Hour[], nowMs: number, justFailed: ReadonlySet<string> | null = new Set()): Work {
+  *inherit(hours: readonly Hour[], nowMs: number, justFailed: ReadonlySet<string> | null): Work {
     const seconds = new Map<Hour, number>();
     const secondsOf = (hour: Hour): number =>
       getOrCreate(seconds, hour, () => sum(hour.upSeconds) + sum(hour.downSeconds));
@@ -207,8 +213,8 @@ export class CacheHours {
       const [outages, seconds] = [columnSums(hours, 'outages'), columnSums(hours, 'downSeconds')];
       for (const [at, name] of names.entries()) add(name, outages[at] ?? 0, 1000 * (seconds[at] ?? 0));
     }
-    this.#countUntil(nowMs);
-    for (const [name, { outages, downMs }] of this.#tallies) add(name, outages, downMs);
+    for (const [name, tally] of this.#tallies)
+      add(name, tally.outages, (tally.state === 'down' ? tally.until(nowMs) : tally).downMs);
     return totals;
   }
 
@@ -225,9 +231,7 @@ export class CacheHours {
   }
 
   #hoursOf(name: string, spanMs: number, nowMs: number): readonly (Counts & { readonly timeMs: number })[] {
-    // A request counts up to now on a copy.
-    const current = Object.assign(new Tally(), this.#tallies.get(name));
-    current.count(nowMs);
+    const current = this.#tallies.get(name)?.until(nowMs) ?? NOTHING;
     const hours = [
       ...this.#past.map((hour) => ({ timeMs: hour.timeMs, ...countsAt(hour, indexOf(hour.names, name)) })),
       { timeMs: this.#hourMs ?? nowMs, ...current },
@@ -243,9 +247,10 @@ export class CacheHours {
   #startHour(hourMs: number): void {
     const counted = this.#past.find(({ timeMs }) => timeMs === hourMs);
     if (this.#hourMs !== null) {
-      this.#countUntil(Math.min(hourMs, this.#hourMs + HOUR_MS));
+      const endMs = Math.min(hourMs, this.#hourMs + HOUR_MS);
+      this.#countUntil(endMs);
       const others = this.#past.filter((hour) => hour !== counted);
-      this.#past = withNewest(others, this.#current(this.#hourMs), SCALE);
+      this.#past = withNewest(others, this.#current(this.#hourMs, endMs), SCALE);
       for (const tally of this.#tallies.values()) Object.assign(tally, NOTHING);
     }
     this.#hourMs = hourMs;
@@ -261,14 +266,14 @@ export class CacheHours {
     return getOrCreate(this.#tallies, name, () => new Tally());
   }
 
-  #current(timeMs: number): Hour {
+  #current(timeMs: number, nowMs: number): Hour {
     const names = sharedNames([...this.#tallies.keys()].sort(), this.#past.at(-1)?.names);
     const column = (): Uint16Array => new Uint16Array(names.length);
     const counts = { upSeconds: column(), downSeconds: column(), outages: column() };
     const hour = { timeMs, names, ...counts, kbps: column(), loads: column() };
     const unknownSeconds = column();
     names.forEach((name, at) => {
-      const tally = this.#tallies.get(name) ?? NOTHING;
+      const tally = this.#tallies.get(name)?.until(nowMs) ?? NOTHING;
       hour.upSeconds[at] = Math.round(tally.upMs / 1000);
       // Even the shortest outage must remain visible.
       hour.downSeconds[at] = Math.ceil(tally.downMs / 1000);

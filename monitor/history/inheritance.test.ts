@@ -112,7 +112,7 @@ describe('a starting monitor', () => {
     old.until(301);
     for (const second of [305, 310]) {
       const [atMs, other] = [START_MS + second * 1000, old.history.hours];
-      finish(tm.history.hours.inherit(other.hours(atMs), atMs));
+      finish(tm.history.hours.inherit(other.hours(atMs), atMs, new Set()));
     }
     assert.equal(tm.history.hours.availability(EDGE, DAY_MS, START_MS + 320_000).watchedMs, 319_000);
   });

@@ -69,7 +69,7 @@ export class Sink {
   async close(deadlineMs: number): Promise<void> {
     if (this.#isClosing) return;
     this.#isClosing = true;
-    const isWritten = this.#batch.length === 0 || (await this.#isIdleWithin(deadlineMs));
+    const isWritten = this.#batch.length === 0 || (await this.#waitUntilIdle(deadlineMs));
     this.#isClosed = true;
     if (!isWritten) {
       clearTimeout(this.#retry);
@@ -87,7 +87,7 @@ export class Sink {
     if (this.#options.closesFd) await promisify(closeFile)(this.#options.fd).catch(this.#options.onFailure);
   }
 
-  #isIdleWithin(deadlineMs: number): Promise<boolean> {
+  #waitUntilIdle(deadlineMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const deadline = setTimeout(resolve, deadlineMs, false);
       this.#whenIdle = () => {

@@ -143,7 +143,7 @@ it('a kept connection is replaced once when its name has moved, although it stil
   t.after(() => client.close());
   const connections: number[] = [];
   for (const moves of [0, 0, 1, 1]) {
-    t.mock.method(hostNames, 'movesOf', () => moves);
+    t.mock.method(hostNames, 'trackMoves', () => moves);
     answered(await fetchOver(connection));
     await (await client.get(url, { signal })).body.text();
     connections.push(server.connections());

@@ -215,7 +215,7 @@ export class PollProcessor {
     let poll = parsed;
     // These failures are the monitor's fault, so a cache keeps its verdict for a while.
     if (failure === 'out_of_files' || isEvicted) {
-      if (failure === 'out_of_files' && this.#throttle.shouldLog('files', '', monotonicNow()))
+      if (failure === 'out_of_files' && this.#throttle.admit('files', '', monotonicNow()))
         onError(OUT_OF_FILES);
       if (
         state !== undefined &&

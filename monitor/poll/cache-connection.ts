@@ -93,7 +93,7 @@ export class CacheConnection implements ExchangeConnection {
   #isReused = false;
   /** The URL's host if it is a name, or null if it is an address. */
   readonly #name: string | null;
-  /** The value of `hostNames.movesOf` for this socket. */
+  /** The value of `hostNames.trackMoves` for this socket. */
   #moves = 0;
   /** The start of the last request, or minus infinity if the socket must not be reused. */
   #usedMs = 0;
@@ -136,7 +136,7 @@ export class CacheConnection implements ExchangeConnection {
 
   send(exchange: Exchange): void {
     const nowMs = this.timers.now();
-    const moves = this.#name === null ? 0 : hostNames.movesOf(this.#name);
+    const moves = this.#name === null ? 0 : hostNames.trackMoves(this.#name);
     const isStale = nowMs - this.#usedMs > this.#options.idleMs || moves !== this.#moves;
     if (this.#awaiting !== null || isStale) this.destroySocket();
     this.#moves = moves;
@@ -264,7 +264,7 @@ export class CacheConnection implements ExchangeConnection {
       this.#fail(error);
       return true;
     }
-    if (end < 0) return this.#shouldKeepReading(socket, size);
+    if (end < 0) return this.#paceReading(socket, size);
     this.#awaiting = null;
     this.#isReused = true;
     if (end < size || !awaiting.parser.keepsAlive || !this.#options.keepAlive) this.destroySocket();
@@ -272,7 +272,7 @@ export class CacheConnection implements ExchangeConnection {
     return true;
   }
 
-  #shouldKeepReading(socket: Socket, size: number): boolean {
+  #paceReading(socket: Socket, size: number): boolean {
     this.#unpausedBytes += size;
     if (this.#unpausedBytes < PAUSE_AFTER_BYTES) return true;
     this.#unpausedBytes = 0;

@@ -177,7 +177,7 @@ export class Schedule {
         this.#rest = { slot: number, members: members.slice(index) };
         return false;
       }
-      if (!this.#isDue(id, number)) continue;
+      if (!this.#takeTick(id, number)) continue;
       if (isDisplaced) this.#displaced.set(id, now);
       this.#onTick(id, lateMs);
     }
@@ -185,7 +185,7 @@ export class Schedule {
   }
 
   /** Skips a tick within half an interval of the last one, because rates over a short time are unreliable. */
-  #isDue(id: string, slot: number): boolean {
+  #takeTick(id: string, slot: number): boolean {
     // The usual case.
     if (this.#early.size === 0 && this.#displaced.size === 0) return true;
     this.#early.delete(id);

@@ -35,7 +35,7 @@ export class CounterRates {
     const hasChanged = values.some((value, index) => value !== last[index]);
     const step = nextStep(this.#span, elapsedMs, hasChanged, refreshMs);
     if (step === null && !hasChanged && elapsedMs >= 0) return;
-    if (step === null || this.#leaps.isLeap(excessOf(values, last, elapsedMs + refreshMs, ceilings))) {
+    if (step === null || this.#leaps.addStep(excessOf(values, last, elapsedMs + refreshMs, ceilings))) {
       this.skipTo(values, timeMs);
       return;
     }
@@ -44,7 +44,7 @@ export class CounterRates {
       const before = last[index] ?? 0;
       const now = values[index] ?? 0;
       const grown = now - before;
-      if (this.#dips.isDip(index, before, now) || Number.isNaN(grown)) continue;
+      if (this.#dips.addStep(index, before, now) || Number.isNaN(grown)) continue;
       const rate = ((this.rates[index] ?? 0) * keptMs + grown * 1000) / span.spanMs;
       this.rates[index] = quantized(Math.min(rate, MAX_RATE));
     }
@@ -91,7 +91,7 @@ export class CounterRates {
 
   /** A counter may also fall in a step that is not counted. Its return must not count either. */
   #rememberDips(values: Float64Array): void {
-    for (const [index, now] of values.entries()) this.#dips.isDip(index, this.#values[index] ?? 0, now);
+    for (const [index, now] of values.entries()) this.#dips.addStep(index, this.#values[index] ?? 0, now);
   }
 }
 

@@ -68,7 +68,7 @@ export class EventRecorder {
       return;
     }
     if (this.#series.size >= MAX_SERIES) {
-      if (this.#logThrottle.shouldLog('too many', '', nowMs))
+      if (this.#logThrottle.admit('too many', '', nowMs))
         log.warning(
           `more than ${MAX_SERIES} different events in ${FORGET_MS / 60_000} minutes: new ones are dropped`,
         );
@@ -127,7 +127,7 @@ export class EventRecorder {
       } catch (error) {
         if (this.#giveUp.signal.aborted) return;
         const message = messageOf(error);
-        if (this.#logThrottle.shouldLog('events', message, this.#clock.now()))
+        if (this.#logThrottle.admit('events', message, this.#clock.now()))
           log.warning(`event ${series.event.reason} not written: ${message}; retrying in a minute`);
       }
     });

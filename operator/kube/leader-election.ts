@@ -137,7 +137,7 @@ export class LeaderElection {
       if (this.#stop.signal.aborted) return;
       const message =
         isConflict(error) || isAlreadyExists(error) ? 'another process has changed it' : messageOf(error);
-      if (this.#logThrottle.shouldLog(topic, message, this.#clock.now()))
+      if (this.#logThrottle.admit(topic, message, this.#clock.now()))
         log.warning(`${topic}: ${message}; ${this.#consequence()}`);
       this.#loseIfLate();
     }
@@ -159,7 +159,7 @@ export class LeaderElection {
     const last = this.#observed?.lease;
     // The leader need not read the Lease before renewing it, unless another process has changed it.
     if (this.#renewedMs !== null && last !== undefined && (await this.#renew(last))) return true;
-    const isFormerFree = this.#renewedMs !== null || (await this.#isFormerFree());
+    const isFormerFree = this.#renewedMs !== null || (await this.#retireFormer());
     let lease: Stored<Lease>;
     try {
       lease = await api.get(LEASES, { namespace, name }, this.#call());
@@ -182,7 +182,7 @@ export class LeaderElection {
    * Returns true if the former Lease has no holder, and then deletes it, so that later elections need not
    * wait.
    */
-  async #isFormerFree(): Promise<boolean> {
+  async #retireFormer(): Promise<boolean> {
     const { api, namespace, formerName: name = null, identity } = this.#options;
     if (name === null) return true;
     try {

@@ -103,7 +103,7 @@ export class CdnController {
       return {};
     }
     const groups = [first, ...others] as const;
-    const view = this.#viewFor(cdn, groups);
+    const view = this.#ensureView(cdn, groups);
     const { snapshot } = view.keeper;
     const nowMs = this.#context.nowMs();
     // A group that may not use any Traffic Ops gets no monitors.
@@ -111,7 +111,10 @@ export class CdnController {
     // If all of these are being deleted, they keep their cachegroups: a new group may still become allowed.
     if (snapshot !== null && planned.some(({ state }) => state !== 'leaving')) {
       const before = view.plan;
-      view.plan = planCdn(this.#factsOf(cdn, planned, snapshot.monitoring, nowMs), before?.memory ?? null);
+      view.plan = planCdn(
+        this.#collectFacts(cdn, planned, snapshot.monitoring, nowMs),
+        before?.memory ?? null,
+      );
       view.split = this.#shareOf(snapshot.monitoring).split;
       view.planMs = this.#context.nowMs() - nowMs;
       this.#context.metrics.planned(cdn, view.plan);
@@ -138,7 +141,7 @@ export class CdnController {
     return view.writeFailure?.isTransient === true ? { requeueAfterMs: RETRY_MS } : {};
   }
 
-  #factsOf(
+  #collectFacts(
     cdn: CdnName,
     groups: readonly ResolvedGroup[],
     monitoring: MonitoringConfig,
@@ -185,8 +188,8 @@ export class CdnController {
     const { cluster, firstSeen } = this.#context;
     const set = cluster.storeOf('StatefulSet').get(`${namespace}/${groupObjectName(name)}`);
     return {
-      groupMs: firstSeen.of(uid, nowMs),
-      podsMs: set === undefined ? null : firstSeen.of(set.metadata.uid, nowMs),
+      groupMs: firstSeen.record(uid, nowMs),
+      podsMs: set === undefined ? null : firstSeen.record(set.metadata.uid, nowMs),
       pods: members.flatMap((member) => cluster.pods.get(`${namespace}/${member.name}`) ?? []),
     };
   }
@@ -199,7 +202,7 @@ export class CdnController {
   }
 
   /** Starts a new keeper if the access to Traffic Ops has changed. */
-  #viewFor(cdn: CdnName, groups: readonly [ResolvedGroup, ...ResolvedGroup[]]): CdnView {
+  #ensureView(cdn: CdnName, groups: readonly [ResolvedGroup, ...ResolvedGroup[]]): CdnView {
     const access = chooseTrafficOps(groups, (plan) => allowedAccess(this.#context, plan));
     const known = this.#views.get(cdn);
     if (known !== undefined && isDeepStrictEqual(known.access, access)) return known;

@@ -102,7 +102,7 @@ export class DeadMonitors {
       // The pod has changed or is gone. The next check will see that.
       if (isConflict(error) || isNotFound(error) || this.#stop.signal.aborted) return;
       const message = messageOf(error);
-      if (!this.#logThrottle.shouldLog(member, message, this.#options.nowMs())) return;
+      if (!this.#logThrottle.admit(member, message, this.#options.nowMs())) return;
       this.#logOf(pod).warning(
         `does not answer, but could not be marked not ready: ${message}; retrying; Kubernetes will notice it later`,
       );

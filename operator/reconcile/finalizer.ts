@@ -101,7 +101,7 @@ export class NamespaceDeletion {
       this.#logThrottle.reset('namespace');
     } catch (error) {
       const message = messageOf(error);
-      if (!this.#stop.signal.aborted && this.#logThrottle.shouldLog('namespace', message, nowMs()))
+      if (!this.#stop.signal.aborted && this.#logThrottle.admit('namespace', message, nowMs()))
         log.warning(
           `cannot check whether namespace ${namespace} is being deleted: ${message}; if it is, delete the groups first`,
         );

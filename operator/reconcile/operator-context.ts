@@ -1,6 +1,7 @@
 import type { CdnName } from '../../common/ids.ts';
 import type { KubeApi } from '../../common/kube/api.ts';
 import type { Stored } from '../../common/kube/objects.ts';
+import { getOrCreate } from '../../common/maps.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import type { OperatorLog } from '../config/log.ts';
 import type { OperatorSettings } from '../config/settings.ts';
@@ -52,11 +53,9 @@ export interface OperatorContext {
 export class FirstSeen {
   readonly #times = new Map<string, number>();
 
-  /** Returns the monotonic time when the object with this uid was first seen. */
-  of(uid: string, nowMs: number): number {
-    const known = this.#times.get(uid) ?? nowMs;
-    this.#times.set(uid, known);
-    return known;
+  /** Records the object with this uid, and returns the monotonic time when it was first seen. */
+  record(uid: string, nowMs: number): number {
+    return getOrCreate(this.#times, uid, () => nowMs);
   }
 
   forget(uid: string): void {

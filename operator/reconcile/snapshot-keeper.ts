@@ -216,7 +216,7 @@ export class SnapshotKeeper {
   #renewalFailed(reason: string): void {
     const problem = `cannot reload the client certificate: ${reason}; the last good one stays in use`;
     this.#renewalProblem.observe(problem, this.#clock.now());
-    if (this.#throttle.shouldLog('renewal', problem, this.#clock.now())) this.#options.log.error(problem);
+    if (this.#throttle.admit('renewal', problem, this.#clock.now())) this.#options.log.error(problem);
   }
 
   #feedOptions(connection: Connection): TrafficOpsFeedOptions {

@@ -37,8 +37,8 @@ export class CdnFinder {
     this.#options = options;
   }
 
-  /** Returns the CDN whose documents to fetch. @throws Error if none is known */
-  async find(signal: AbortSignal): Promise<CdnName> {
+  /** Looks the CDN up if that is due, and returns the one whose documents to fetch. @throws Error if none is known */
+  async refresh(signal: AbortSignal): Promise<CdnName> {
     const { state, configuredCdn, monitorName, now } = this.#options;
     const known = state.cdn(configuredCdn);
     // An absolute value, because the system clock may be set back.
@@ -64,7 +64,7 @@ export class CdnFinder {
     const { client, state, monitorName, configuredCdn } = this.#options;
     const answer = await client().findOwnCdn(monitorName, signal, configuredCdn);
     const inForce = state.accepted?.snapshot.cdn;
-    const isHeldBack = inForce !== undefined && inForce !== answer.cdn && !this.#isRepeated(answer.cdn);
+    const isHeldBack = inForce !== undefined && inForce !== answer.cdn && !this.#countRepeat(answer.cdn);
     if (inForce === answer.cdn) this.#other = null;
     state.confirmedCdn = isHeldBack ? inForce : answer.cdn;
     const text = JSON.stringify([answer, isHeldBack]);
@@ -74,10 +74,10 @@ export class CdnFinder {
   }
 
   /**
-   * Returns true once Traffic Ops has reported this CDN for long enough. A brief mistake must not replace a
-   * good snapshot.
+   * Counts an answer, and returns true once Traffic Ops has reported this CDN for long enough. A brief mistake
+   * must not replace a good snapshot.
    */
-  #isRepeated(cdn: CdnName): boolean {
+  #countRepeat(cdn: CdnName): boolean {
     const repeats = this.#other?.cdn === cdn ? this.#other.repeats + 1 : 0;
     this.#other = { cdn, repeats };
     return repeats * LOOKUP_INTERVAL_MS >= this.#options.holdBackMs;

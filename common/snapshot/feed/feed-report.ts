@@ -18,7 +18,7 @@ export class FeedReport {
   /** @param delayMs the time until the next attempt */
   trafficOpsFailed(problem: string, inForce: Snapshot | undefined, delayMs: number): void {
     const text = `Traffic Ops: ${problem}; ${describeFallback(inForce)}`;
-    if (!this.#shouldLog('traffic-ops', text)) return;
+    if (!this.#admit('traffic-ops', text)) return;
     const level = inForce === undefined ? 'error' : 'warning';
     this.#log[level](`${text}; retrying in ${(delayMs / 1000).toFixed(1)} s`);
   }
@@ -26,7 +26,7 @@ export class FeedReport {
   /** @param problem starts with the name of the CDN file */
   fileNotUsed(problem: string, inForce: Snapshot | undefined): void {
     const text = `${problem}; ${describeFallback(inForce)}`;
-    if (this.#shouldLog('file', text)) this.#log[inForce === undefined ? 'error' : 'warning'](text);
+    if (this.#admit('file', text)) this.#log[inForce === undefined ? 'error' : 'warning'](text);
   }
 
   fileUsed(name: string): void {
@@ -35,7 +35,7 @@ export class FeedReport {
 
   /** The login failed, but the session with the previous credentials still works. */
   newLoginFailed(problem: string, blamesPassword: boolean, delayMs: number): void {
-    if (!this.#shouldLog('login', problem)) return;
+    if (!this.#admit('login', problem)) return;
     const remedy = blamesPassword ? 'check username and password; ' : '';
     this.#log.error(
       `cannot log in to Traffic Ops with the current credentials: ${problem}; the old session stays in use until it expires; ${remedy}retrying in ${(delayMs / 1000).toFixed(1)} s`,
@@ -103,7 +103,7 @@ export class FeedReport {
   }
 
   backupNotWritten(problem: string): void {
-    if (!this.#shouldLog('backup-write', problem)) return;
+    if (!this.#admit('backup-write', problem)) return;
     const effect = 'the snapshot is in force, but a restart has no copy to fall back on';
     this.#log.error(`${problem}; ${effect}; retrying on the next poll`);
   }
@@ -113,16 +113,16 @@ export class FeedReport {
   }
 
   backupNotUsed(problem: string): void {
-    if (this.#shouldLog('backup-read', problem))
+    if (this.#admit('backup-read', problem))
       this.#log.error(`cannot start from the backup files: ${problem}`);
   }
 
   warnOnce(topic: string, problem: string, consequence: string): void {
-    if (this.#shouldLog(topic, problem)) this.#log.warning(`${problem}; ${consequence}`);
+    if (this.#admit(topic, problem)) this.#log.warning(`${problem}; ${consequence}`);
   }
 
-  #shouldLog(topic: string, cause: string): boolean {
-    return this.#throttle.shouldLog(topic, cause, this.#now());
+  #admit(topic: string, cause: string): boolean {
+    return this.#throttle.admit(topic, cause, this.#now());
   }
 }
 

@@ -187,7 +187,7 @@ export class FeedRun {
   async #fetch(): Promise<Fetched> {
     const signal = this.#signal;
     const client = this.#state.client ?? this.#client;
-    const cdn = await this.#cdnFinder.find(signal);
+    const cdn = await this.#cdnFinder.refresh(signal);
     const kept = this.#state.accepted;
     const fetchMonitoring = (): Promise<Fetched['monitoring']> =>
       client.fetchMonitoring(

@@ -64,7 +64,7 @@ async function fetchDocuments(
     holdBackMs: 0,
     now: Date.now,
   });
-  const cdn = await finder.find(signal);
+  const cdn = await finder.refresh(signal);
   const { value: monitoring } = await client.fetchMonitoring(cdn, loadMonitoring, signal);
   const { value: crConfig } = await client.fetchSnapshot(cdn, loadCrConfig, signal);
   const problem = crConfigProblem(crConfig.stats, undefined, Date.now());

@@ -23,10 +23,10 @@ const kindNames: Readonly<Record<DifferenceKind, string>> = {
 export class ComparisonReport {
   #lastProblem = '';
 
-  /** Returns the lines for a sample, if there is anything to report. */
-  linesOf(outcome: SampleOutcome, timeMs: number): string[] {
+  /** Records a sample, and returns its lines if there is anything to report. */
+  record(outcome: SampleOutcome, timeMs: number): string[] {
     const at = new Date(timeMs).toISOString();
-    const lines = this.#problemLines(outcome).map((line) => `${at} ${line}`);
+    const lines = this.#recordProblem(outcome).map((line) => `${at} ${line}`);
     if (outcome.kind !== 'compared') return lines;
     const { exceeded, ended } = outcome.change;
     return [
@@ -37,7 +37,7 @@ export class ComparisonReport {
   }
 
   /** Reports a problem once, and its end. */
-  #problemLines(outcome: SampleOutcome): string[] {
+  #recordProblem(outcome: SampleOutcome): string[] {
     const problem = problemOf(outcome);
     if (problem === this.#lastProblem) return [];
     this.#lastProblem = problem;

@@ -245,7 +245,7 @@ describe('a comparison', () => {
     const lines: string[] = [];
     for (const [second, [ours, theirs]] of samples.entries()) {
       const outcome = run.record({ ours, theirs }, second * 1000);
-      lines.push(...report.linesOf(outcome, second * 1000).map((line) => line.slice(25)));
+      lines.push(...report.record(outcome, second * 1000).map((line) => line.slice(25)));
     }
     run.disagreements.finish();
     return { run, lines, summary: summaryOf(run, 1500, samples.length * 1000).join('\n') };

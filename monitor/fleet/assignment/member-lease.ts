@@ -89,7 +89,7 @@ export class MemberLease {
     } catch (error) {
       if (error instanceof AbandonedError) return;
       const problem = messageOf(error);
-      if (!this.#logThrottle.shouldLog(lease, problem, this.#clock.now())) return;
+      if (!this.#logThrottle.admit(lease, problem, this.#clock.now())) return;
       log.warning(
         `${lease}: not renewed: ${problem}; polling and serving continue, but the operator may treat this monitor as dead; retrying in ${this.#renewIntervalMs / 1000} s`,
       );
@@ -103,7 +103,7 @@ export class MemberLease {
     const spec = leaseSpec(holder, leaseMs, wallNow());
     const { labels, annotations } = reportMeta(current);
     const reach = current.reach && { [`${PREFIX}/reach`]: reachText(current.reach, holder) };
-    const metadata = { labels, annotations: { ...annotations, ...reach, ...this.#pathAnnotations(current) } };
+    const metadata = { labels, annotations: { ...annotations, ...reach, ...this.#trackPaths(current) } };
     try {
       await api.mergePatch(LEASES, { namespace, name }, { metadata, spec }, call);
     } catch (error) {
@@ -116,7 +116,7 @@ export class MemberLease {
    * While the paths are unknown, the patch omits the list. The Lease then keeps the last one, even that of
    * the previous process, so that a restart changes nothing for the operator.
    */
-  #pathAnnotations({ notReadyReason, unreachable }: MemberReport): Record<string, string> {
+  #trackPaths({ notReadyReason, unreachable }: MemberReport): Record<string, string> {
     // An older monitor would leave the list behind after a rollback. The operator detects that by the holder.
     const holder = { [`${PREFIX}/unreachable-holder`]: this.#options.holder };
     if (notReadyReason !== null) return holder;

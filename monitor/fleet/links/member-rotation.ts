@@ -33,13 +33,10 @@ export class MemberRotation {
 
   /** Returns the members to poll in this tick. They count as running until `succeeded` or `failed`. */
   next(): readonly string[] {
-    const chosen: string[] = [];
-    const regular = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
-    if (regular !== null) chosen.push(regular);
-    else {
-      const fallback = this.#findNext(({ isRunning }) => !isRunning);
-      if (fallback !== null) chosen.push(fallback);
-    }
+    const regular =
+      this.#takeNext(({ failures, isRunning }) => failures === 0 && !isRunning) ??
+      this.#takeNext(({ isRunning }) => !isRunning);
+    const chosen = regular === null ? [] : [regular];
     for (const [name, state] of this.#states) {
       if (state.failures === 0 || state.isRunning || chosen.includes(name)) continue;
       if (--state.pause <= 0) chosen.push(name);
@@ -76,7 +73,7 @@ export class MemberRotation {
     state.isRunning = false;
     state.pause = backoffDelay(FIRST_PAUSE_TICKS, MAX_PAUSE_TICKS, state.failures++);
     if (!wasRegular) return null;
-    const other = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
+    const other = this.#takeNext(({ failures, isRunning }) => failures === 0 && !isRunning);
     if (other !== null) this.#stateOf(other).isRunning = true;
     return other;
   }
@@ -103,7 +100,7 @@ export class MemberRotation {
     return this.#states.get(name)?.failures === 0;
   }
 
-  #findNext(matches: (state: MemberState) => boolean): string | null {
+  #takeNext(matches: (state: MemberState) => boolean): string | null {
     for (let step = 0; step < this.#names.length; step++) {
       const index = (this.#nextIndex + step) % this.#names.length;
       const name = this.#names[index];

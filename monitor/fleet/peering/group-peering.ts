@@ -338,7 +338,7 @@ export class GroupPeering {
 
   #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {
     const { isDeveloperMonitor: isDevelopers = false, log } = this.#options;
-    if (!isDevelopers || !this.#throttle.shouldLog(group, `${member} ${reason}`, nowMs)) return;
+    if (!isDevelopers || !this.#throttle.admit(group, `${member} ${reason}`, nowMs)) return;
     log?.warning(
       `monitor ${member} does not report the caches that are not in developer_caches: ${reason}; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network`,
     );

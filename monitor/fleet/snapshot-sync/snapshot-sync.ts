@@ -254,7 +254,7 @@ export class SnapshotSync implements OtherSnapshots {
     try {
       this.#caches.receive(dateOfId(id), caches);
     } catch (error) {
-      if (this.#throttle.shouldLog('caches', id, clock.now()))
+      if (this.#throttle.admit('caches', id, clock.now()))
         log.warning(
           `${subject}, but its caches are unusable: ${messageOf(error)}; the own ones stay; check Traffic Ops`,
         );
@@ -283,7 +283,7 @@ export class SnapshotSync implements OtherSnapshots {
     }
     if (differing.length === 0) {
       if (this.#throttle.reset('files')) log.info('all monitors have the same CDN file again');
-    } else if (this.#throttle.shouldLog('files', '', nowMs))
+    } else if (this.#throttle.admit('files', '', nowMs))
       log.warning(
         `the CDN file differs from the copy on ${someNames(differing)}; each monitor uses its own, so their verdicts may differ; give all monitors the same file`,
       );

@@ -87,7 +87,7 @@ export class SiteListener {
   #refuse(socket: TLSSocket, subject: string): void {
     const code = String(socket.authorizationError);
     const problem = certificateProblem(code) ?? `is invalid (${code})`;
-    if (this.#throttle.shouldLog(code, '', performance.now())) {
+    if (this.#throttle.admit(code, '', performance.now())) {
       this.#log.warning(
         `the site port refuses ${socket.remoteAddress}: its certificate ${oneLine(subject)} ${problem}; if that is one of the sites, renew its certificate, or add its CA to site_ca_file`,
       );

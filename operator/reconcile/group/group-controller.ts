@@ -24,7 +24,7 @@ import { ReachChecks } from '../rollout/reach-checks.ts';
 import { Rollouts, UnseenWrite } from '../rollout/rollouts.ts';
 import { monitorsNow, runningPods } from '../running-pods.ts';
 import { allowedAccess, checkSecretAllows, filesInUse } from '../traffic-ops-access.ts';
-import { mayRemove, outlivesSuccessors } from './group-removal.ts';
+import { advanceRemoval, outlivesSuccessors } from './group-removal.ts';
 
 /** The interval for checking a waiting group. Each of its changes triggers a check too. */
 const WAIT_MS = 2000;
@@ -86,7 +86,7 @@ export class GroupController {
     if (group.state !== 'leaving' || group.isForced) this.#reach.endRemoval(group);
     const removal =
       group.state === 'leaving' &&
-      mayRemove({ context: this.#context, cdns: this.#cdns, reach: this.#reach }, group, view);
+      advanceRemoval({ context: this.#context, cdns: this.#cdns, reach: this.#reach }, group, view);
     if (removal === true) return this.#write(group, signal, () => this.#remove(resource, group, signal));
     if (isRetired(resource) && this.#lacksSuccessors(group))
       return this.#write(group, signal, () => this.#reinstate(resource, signal));

@@ -24,7 +24,11 @@ export interface RemovalParts {
 }
 
 /** Returns true if the group may go, false while its handover runs, and otherwise what it waits for. */
-export function mayRemove(parts: RemovalParts, group: ResolvedGroup, view: CdnView): boolean | WaitError {
+export function advanceRemoval(
+  parts: RemovalParts,
+  group: ResolvedGroup,
+  view: CdnView,
+): boolean | WaitError {
   const { context, cdns } = parts;
   const { plan } = group;
   const others = listGroups(context, plan.cdn).filter(
@@ -37,7 +41,7 @@ export function mayRemove(parts: RemovalParts, group: ResolvedGroup, view: CdnVi
       'its successors were deleted before they could take over, so it keeps serving; add a group under a new name, or set forceRollout to stop the last monitors of the CDN',
     );
   }
-  const wait = successorsWait(parts, group, others, view);
+  const wait = followSuccessors(parts, group, others, view);
   if (wait !== null) return wait;
   if (!others.some(({ state }) => state !== 'leaving')) return false;
   if (view.plan !== null) return isReleased(plan.name, view.plan);
@@ -56,7 +60,7 @@ export function outlivesSuccessors(
 }
 
 /** The successors are all groups that stay, except those that once worked and whose caches others poll already. */
-function successorsWait(
+function followSuccessors(
   { context, reach }: RemovalParts,
   group: ResolvedGroup,
   others: readonly ResolvedGroup[],
@@ -64,7 +68,9 @@ function successorsWait(
 ): WaitError | null {
   const { cluster, liveness } = context;
   const { pods } = runningPods(cluster, group.plan);
-  if (group.isForced || !reach.hasMonitors(group, pods)) return null;
+  if (group.isForced) return null;
+  reach.recordPods(group, pods);
+  if (!reach.hasMonitors(group)) return null;
   const staying = others.filter(({ state }) => state !== 'leaving');
   const active = staying.filter(
     ({ plan }) =>
@@ -75,7 +81,7 @@ function successorsWait(
     ...runningPods(cluster, one.plan),
   }));
   const compared = successors.filter(({ isForced }) => !isForced);
-  const gap = reach.ofRemoval(group, pods, compared);
+  const gap = reach.updateRemoval(group, pods, compared);
   if (gap !== null) {
     const message = `it stays until its successors reach what it reaches: ${gap.text}; fix that, undo the change, or set forceRollout`;
     return new WaitError('HandingOver', message, gap.isLasting ? 'SuccessorReachesLess' : null);

@@ -14,7 +14,7 @@ const groupOf = (states: readonly PodState[], changes: Partial<RunningGroup> = {
 
 /** The ordinals of the pods that go next, or what the next one waits for. */
 function nextOf(group: RunningGroup, replacement = new PodReplacement()): number[] | string | null {
-  const step = replacement.next(replacement.withEvictions(group));
+  const step = replacement.advance(replacement.withEvictions(group));
   return step?.until ?? step?.evict.map(({ metadata }) => Number(metadata.name.at(-1))) ?? null;
 }
 
@@ -89,7 +89,7 @@ describe('the pods of a group', () => {
   it('do not go twice, nor two at a time, before the watch reports the end of the first', () => {
     const replacement = new PodReplacement();
     const group = groupOf(['old, ready', 'old, ready']);
-    const [pod] = replacement.next(group)?.evict ?? [];
+    const [pod] = replacement.advance(group)?.evict ?? [];
     assert.ok(pod);
     replacement.evicting(pod);
     assert.match(String(nextOf(group, replacement)), /^tm-a-1 \(its pod is being deleted .* serves again$/);
@@ -102,8 +102,8 @@ describe('the pods of a group', () => {
     const [pod] = groupOf(['old']).pods;
     assert.ok(pod);
     replacement.evicting(pod);
-    assert.deepEqual(replacement.next(groupOf(['starting'])), { evict: [], until: null });
-    assert.equal(replacement.next(groupOf(['ready'])), null);
+    assert.deepEqual(replacement.advance(groupOf(['starting'])), { evict: [], until: null });
+    assert.equal(replacement.advance(groupOf(['ready'])), null);
   });
 
   it('are replaced while a surplus monitor serves, which itself stays as it is', () => {

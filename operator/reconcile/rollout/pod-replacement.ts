@@ -65,7 +65,7 @@ export class PodReplacement {
   }
 
   /** Returns null if no pod has to be replaced. @param group the result of `withEvictions` */
-  next(group: RunningGroup): Step | null {
+  advance(group: RunningGroup): Step | null {
     if (group.live === undefined || !isObserved(group.live)) return null;
     if (pendingRollout(group) === null) return this.#replace(group);
     // An evicted pod may have returned from the last good template. Other groups must not wait for it forever.
@@ -86,15 +86,15 @@ export class PodReplacement {
     const staying = outdated.filter((pod) => isStaying(pod, group));
     const spare = staying.filter((pod) => !isLastGood(pod, group) || isBroken(pod, group));
     const next = firstToGo(spare) ?? firstToGo(staying);
-    if (next === undefined) return this.#isUnfinished(pods) ? { evict: [], until: null } : null;
+    if (next === undefined) {
+      // The replacement lasts until the successor of each evicted pod is ready.
+      for (const pod of pods) if (isServing(pod)) this.#evicted.delete(pod.metadata.name);
+      return pods.some(({ metadata }) => this.#evicted.has(metadata.name))
+        ? { evict: [], until: null }
+        : null;
+    }
     const until = isSingle(group) ? this.#singleWaitsFor(next, group) : waitsFor(next, group);
     return { evict: until === null ? [next] : [], until };
-  }
-
-  /** Returns true if the successor of an evicted pod is not ready yet. */
-  #isUnfinished(pods: readonly Stored<PodObject>[]): boolean {
-    for (const pod of pods) if (isServing(pod)) this.#evicted.delete(pod.metadata.name);
-    return pods.some(({ metadata }) => this.#evicted.has(metadata.name));
   }
 
   /** Returns true if the only monitor of a group is new, and has not been seen to work. */

@@ -43,7 +43,7 @@ export class ReachChecks {
   }
 
   /** Returns what the up-to-date monitors of a group fail to reach, although the outdated ones reach it. */
-  ofRollout(group: ResolvedGroup, running: RunningPods): Gap | null {
+  updateRollout(group: ResolvedGroup, running: RunningPods): Gap | null {
     const { pods } = running;
     const set: StatefulSetFacts | undefined = running.live;
     const rollout = pendingRollout(running);
@@ -56,13 +56,13 @@ export class ReachChecks {
     // Without an old monitor or template, a gap protects only other groups that have one monitor too.
     const isLastStep = rollout === null && outdated.length === 0;
     if (group.isForced || (isLastStep && set.spec?.replicas !== 1)) return comparison.end();
-    const standard = comparison.standard(
+    const standard = comparison.recordOld(
       this.#old(rollout === null ? outdated : outdated.filter((pod) => isLastGood(pod, running))),
     );
     // The reports of the old monitors may have ended with an earlier operator.
     const isLost = standard.length === 0 && (rollout !== null || comparison.wasStalled);
     const old = isLost ? this.#old(updated).map(flawless) : standard;
-    const gap = comparison.find({
+    const gap = comparison.update({
       change: rollout?.wanted ?? set.status?.updateRevision ?? '',
       monitors: this.#new(updated),
       // A new source must work even if the old one is gone: Helm deletes it in the same upgrade.
@@ -73,25 +73,29 @@ export class ReachChecks {
   }
 
   /** Returns what these successors fail to reach, although the monitors of a group that is leaving reach it. */
-  ofRemoval(
+  updateRemoval(
     group: ResolvedGroup,
     pods: Pods,
     successors: readonly (ResolvedGroup & RunningPods)[],
   ): Gap | null {
     const comparison = this.#checksOf(group).removal;
-    return comparison.find({
+    return comparison.update({
       change: shortHash(successors.map(({ plan, generation }) => `${plan.uid} ${generation}`).sort()),
       monitors: this.#new(successors.flatMap((one) => one.pods)),
-      old: comparison.standard(this.#old(pods)),
+      old: comparison.recordOld(this.#old(pods)),
       nowMs: this.#context.nowMs(),
     });
   }
 
+  /** Records whether a group that is leaving runs monitors. */
+  recordPods(group: ResolvedGroup, pods: Pods): void {
+    if (pods.some(hasMonitor)) this.#checksOf(group).ranMs = this.#context.nowMs();
+  }
+
   /** Returns true if a group that is leaving runs monitors, or is expected to run them again. */
-  hasMonitors(group: ResolvedGroup, pods: Pods): boolean {
-    const [checks, nowMs] = [this.#checksOf(group), this.#context.nowMs()];
-    if (pods.some(hasMonitor)) checks.ranMs = nowMs;
-    return checks.removal.stall !== null || nowMs - checks.ranMs < RESTART_MS;
+  hasMonitors(group: ResolvedGroup): boolean {
+    const { removal, ranMs } = this.#checksOf(group);
+    return removal.stall !== null || this.#context.nowMs() - ranMs < RESTART_MS;
   }
 
   /** Call it for a group that does not wait for successors. */

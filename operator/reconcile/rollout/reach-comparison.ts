@@ -40,17 +40,18 @@ export class ReachComparison {
     return this.#wasStalled;
   }
 
-  /** Returns the reports to compare with. While no old monitor is ready, those of the last ready ones count. */
-  standard(old: readonly OldMonitor[]): readonly OldMonitor[] {
+  /** Returns the reports to compare with. While no old monitor is ready, the last ready ones recorded count. */
+  recordOld(old: readonly OldMonitor[]): readonly OldMonitor[] {
     if (old.some(({ report }) => report.ready)) this.#lastReady = old;
     return this.#lastReady.length > 0 ? this.#lastReady : old;
   }
 
-  /** Returns what the new monitors fail to reach, or null. Call it regularly. */
-  find({ change, monitors, old, nowMs }: Sides): Gap | null {
+  /** Updates the stall, and returns what the new monitors fail to reach, or null. Call it regularly. */
+  update({ change, monitors, old, nowMs }: Sides): Gap | null {
     if ((this.#change ?? change) !== change) this.#restart();
     this.#change = change;
-    const found = this.#gaps.find(monitors, old, nowMs);
+    this.#gaps.update(monitors, old, nowMs);
+    const found = this.#gaps.first;
     const lasting = found?.isLasting ? found : this.#stall && remainingGap(this.#stall, monitors);
     this.#stall = lasting && {
       reason: this.#reason,

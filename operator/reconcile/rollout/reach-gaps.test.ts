@@ -6,12 +6,14 @@ import type { ReportedSite } from '../../leases/site-report.ts';
 import { OLDER_REPORT, refusedReport, reportWith } from '../testing/lease-reports.ts';
 import { LASTING_MS, ReachGaps } from './reach-gaps.ts';
 
-const find = (gaps: ReachGaps, report: LeaseReport | null, old: LeaseReport, nowMs = 0, isServing = true) =>
-  gaps.find(
+const find = (gaps: ReachGaps, report: LeaseReport | null, old: LeaseReport, nowMs = 0, isServing = true) => {
+  gaps.update(
     [{ name: 'tm-a-1', uid: '1', isServing, report }],
     [{ group: groupName('a'), name: 'tm-a-0', report: old }],
     nowMs,
   );
+  return gaps.first;
+};
 
 const good = reportWith();
 const noLogin = reportWith({ trafficOpsProblem: 'wrong password' });

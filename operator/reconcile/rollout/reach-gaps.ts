@@ -66,8 +66,14 @@ export class ReachGaps {
     this.#wasLasting = wasLasting;
   }
 
-  /** Returns the first gap, a lasting one if there is any, or null. Call it regularly. */
-  find(monitors: readonly NewMonitor[], old: readonly OldMonitor[], nowMs: number): Gap | null {
+  /** The first gap, a lasting one if there is any, or null. */
+  get first(): Gap | null {
+    const all = [...this.#gaps.values()];
+    return all.find(({ isLasting }) => isLasting) ?? all[0] ?? null;
+  }
+
+  /** Call it regularly. */
+  update(monitors: readonly NewMonitor[], old: readonly OldMonitor[], nowMs: number): void {
     const before = this.#gaps;
     const gaps = new Map<string, KnownGap>();
     for (const monitor of monitors) {
@@ -97,8 +103,6 @@ export class ReachGaps {
     }
     this.#gaps = gaps;
     this.#wasLasting = false;
-    const all = [...gaps.values()];
-    return all.find(({ isLasting }) => isLasting) ?? all[0] ?? null;
   }
 }
 

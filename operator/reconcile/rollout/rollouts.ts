@@ -61,7 +61,7 @@ export class Rollouts {
     // The other changes come first: surplus monitors are needed while the others are replaced.
     const monitors = monitorsNow(plan.replicas, running);
     await scaleTo(monitors);
-    const gap = this.#reach.ofRollout(group, running);
+    const gap = this.#reach.updateRollout(group, running);
     const until = monitors === plan.replicas ? null : surplusWaitsFor(plan.replicas, running);
     if (monitors !== plan.replicas && until === null && gap === null) await scaleTo(plan.replicas);
     const state: RunningGroup = {
@@ -74,7 +74,7 @@ export class Rollouts {
       isForced,
       stalledReason,
     };
-    const step = this.#replacement.next(state);
+    const step = this.#replacement.advance(state);
     if (step !== null) {
       await this.#store(plan, running, recordBefore(step, wanted, state), signal);
       for (const pod of step.evict) {

@@ -102,7 +102,7 @@ export class StatusController {
     const { firstSeen, nowMs, wallMs } = this.#context;
     if (!isUnreported(resource)) return null;
     const { uid, generation = 0 } = resource.metadata;
-    const leftMs = firstSeen.of(uid, nowMs()) + UNMANAGED_MS - nowMs();
+    const leftMs = firstSeen.record(uid, nowMs()) + UNMANAGED_MS - nowMs();
     if (leftMs > 0) return Math.ceil(leftMs);
     const before = this.#writer.current(resource).conditions ?? [];
     const findings = unmanagedConditions(resource, managedCdn);
