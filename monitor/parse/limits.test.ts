@@ -6,6 +6,7 @@ import { astats } from './astats.ts';
 import { MAX_STRING_BYTES, MAX_VALUES } from './limits.ts';
 import { statsOverHttp } from './stats-over-http.ts';
 import { LOADAVG, NET_DEV, reasonFor, sampleOf, statsOf } from './testing/payloads.ts';
+import { vstats } from './vstats.ts';
 
 const system = { 'inf.name': 'eth0', 'inf.speed': 1000, 'proc.net.dev': NET_DEV, 'proc.loadavg': LOADAVG };
 const load = { 'plugin.system_stats.loadavg.one': '14418' };
@@ -48,6 +49,16 @@ describe('a large payload', () => {
       reasonFor(statsOverHttp, csv({ ...load, ...many }), 'text/csv'),
     ];
     for (const reason of reasons) assert.match(reason, /the answer is too large: more than 200000 values/);
+  });
+
+  it('is marked as too large, even if its format adds a prefix to the reason', () => {
+    const isTooLarge = (ats: object) => {
+      const body = Buffer.from(JSON.stringify({ ats }));
+      const outcome = vstats.parse({ cache: cacheName('edge'), body, contentType: '' });
+      return outcome.kind === 'error' && outcome.isTooLarge;
+    };
+    assert.equal(isTooLarge(counters(MAX_VALUES + 1)), true);
+    assert.equal(isTooLarge({}), undefined);
   });
 
   it('is refused if it has too many interfaces', () => {

@@ -2,7 +2,7 @@
 import { isIPv6 } from 'node:net';
 import { closestName } from '../../spelling.ts';
 import { THRESHOLD_PREFIX } from '../parameters.ts';
-import { CdnFileError, MAX_CACHES } from './cdn-file.ts';
+import { MAX_CACHES } from './cdn-file.ts';
 import {
   CACHE_KEYS,
   CACHEGROUP_KEYS,
@@ -13,7 +13,7 @@ import {
   type Value,
 } from './keys.ts';
 import { type Fields, quoted, TreeReader } from './tree-reader.ts';
-import type { Entry, YamlNode } from './yaml-tree.ts';
+import { type Entry, YamlError, type YamlNode } from './yaml-tree.ts';
 
 const DEFAULT_INTERVAL_MS = 6000;
 
@@ -24,10 +24,10 @@ type Profile = ReturnType<typeof readProfile>;
 
 /**
  * @param wantedName the name that the CDN must have, or empty
- * @throws CdnFileError
+ * @throws YamlError, or an AggregateError of several
  */
 export function readCdn(root: YamlNode, wantedName: string) {
-  if (root.kind === 'text' && root.text === null) throw new CdnFileError(['line 1: the file is empty']);
+  if (root.kind === 'text' && root.text === null) throw new YamlError(1, 'the file is empty');
   const reader = new TreeReader();
   const file = { key: '', line: 1, value: root };
   const top = reader.fields(file, 'the CDN', TOP_KEYS, ['profiles', 'cachegroups', 'parameters']);
@@ -47,9 +47,9 @@ export function readCdn(root: YamlNode, wantedName: string) {
   const config = readParameters(reader, top.entries.get('parameters'));
   reader.finish();
   if (profiles.length === 0)
-    throw new CdnFileError([`line ${top.entries.get('profiles')?.line}: "profiles" has no profile`]);
+    throw new YamlError(top.entries.get('profiles')?.line ?? 1, '"profiles" has no profile');
   if (servers.trafficServers.length === 0)
-    throw new CdnFileError([`line ${lastLine(file)}: the file ends without any cache`]);
+    throw new YamlError(lastLine(file), 'the file ends without any cache');
   return {
     name,
     ...servers,
@@ -110,9 +110,7 @@ function readCachegroups(reader: TreeReader, section: Entry | undefined, profile
     const caches = reader.named(entries.get('caches'), 'cache', cacheLines);
     const excess = cacheLines.size > MAX_CACHES ? caches.at(MAX_CACHES - cacheLines.size) : undefined;
     if (excess !== undefined)
-      throw new CdnFileError([
-        `line ${excess.line}: the file has more than ${MAX_CACHES} caches, which is the limit`,
-      ]);
+      throw new YamlError(excess.line, `the file has more than ${MAX_CACHES} caches, which is the limit`);
     const monitors = reader.named(entries.get('monitors'), 'monitor', monitorLines);
     return {
       name: group.key,

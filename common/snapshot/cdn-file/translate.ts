@@ -1,6 +1,5 @@
 /** Turns a CDN file into the two documents that Traffic Ops would send. */
 import { FROM_CDN_FILE } from '../decode-monitoring.ts';
-import { CdnFileError } from './cdn-file.ts';
 import { readCdn } from './read-cdn.ts';
 import { parseYaml, YamlError } from './yaml-tree.ts';
 
@@ -21,21 +20,20 @@ export function translateCdnFile(text: string, options: TranslationOptions): Tra
   try {
     return documentsOf(readCdn(parseYaml(text), options.configuredCdn), options);
   } catch (error) {
-    if (error instanceof YamlError) return { problems: withoutSplitPasswords([error.message], text) };
-    if (error instanceof CdnFileError) return { problems: withoutSplitPasswords(error.problems, text) };
+    if (error instanceof YamlError) return { problems: withoutSplitPasswords([error], text) };
+    if (error instanceof AggregateError) return { problems: withoutSplitPasswords(error.errors, text) };
     throw error;
   }
 }
 
 /** Between braces, YAML ends an unquoted URL at a comma. Messages would quote the rest of its password as a key. */
-function withoutSplitPasswords(problems: readonly string[], text: string): readonly string[] {
+function withoutSplitPasswords(problems: readonly YamlError[], text: string): readonly string[] {
   const lines = text.split(/\r\n?|\n/);
-  const shown = problems.map((problem) => {
-    const line = Number(/^line (\d+)/.exec(problem)?.[1]);
+  const shown = problems.map(({ line, message }) => {
     const [url = ''] = /url["']?:\s+[^\s"'].*/i.exec(lines[line - 1] ?? '') ?? [];
     return /^[^,]*,.*@/.test(url)
       ? `line ${line}: cannot read this line, which may have a password; put its URLs in quotes`
-      : problem;
+      : message;
   });
   return [...new Set(shown)];
 }

@@ -4,9 +4,8 @@ import { someNames, truncated } from '../../message-text.ts';
 import { closestName } from '../../spelling.ts';
 import { UNDECODABLE } from '../../text-encoding.ts';
 import { withoutCredentialsInText } from '../../url-credentials.ts';
-import { CdnFileError } from './cdn-file.ts';
 import { isName, type Key, type Keys, NAME_RULE, type Value } from './keys.ts';
-import type { Entry, YamlNode } from './yaml-tree.ts';
+import { type Entry, YamlError, type YamlNode } from './yaml-tree.ts';
 
 /** Reading stops at this many problems. */
 const MAX_PROBLEMS = 10;
@@ -27,17 +26,17 @@ export function quoted(text: string): string {
 }
 
 export class TreeReader {
-  readonly #problems: { readonly line: number; readonly cause: string }[] = [];
+  readonly #problems: YamlError[] = [];
 
-  /** @throws CdnFileError once there are many problems */
+  /** @throws AggregateError of `YamlError`s once there are many problems */
   refuse(line: number, cause: string): void {
-    if (this.#problems.push({ line, cause }) >= MAX_PROBLEMS) this.finish();
+    if (this.#problems.push(new YamlError(line, cause)) >= MAX_PROBLEMS) this.finish();
   }
 
-  /** @throws CdnFileError if there was any problem */
+  /** @throws AggregateError of `YamlError`s if there was any problem */
   finish(): void {
     const sorted = this.#problems.toSorted((a, b) => a.line - b.line);
-    if (sorted.length > 0) throw new CdnFileError(sorted.map(({ line, cause }) => `line ${line}: ${cause}`));
+    if (sorted.length > 0) throw new AggregateError(sorted);
   }
 
   /**

@@ -17,8 +17,11 @@ export interface Entry {
 
 /** The text is not YAML that a CDN file can use. The message starts with the line. */
 export class YamlError extends Error {
+  readonly line: number;
+
   constructor(line: number, cause: string) {
     super(`line ${line}: ${cause}`);
+    this.line = line;
   }
 }
 
