@@ -1,10 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { writeMonitorFiles } from '../sim/monitor-process.ts';
+import { spawnMonitor, writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedTrafficOps } from '../sim/traffic-ops.ts';
 import { buildWorld, type World, type WorldOptions } from '../sim/world.ts';
 import { startHaproxy } from './haproxy.ts';
@@ -68,18 +68,15 @@ export class MonitorUnderTest {
       { ...monitor, port },
       { health_flush_interval_ms: 200, ...settings },
     );
-    const args =
-      program !== 'monitor'
-        ? [join(import.meta.dirname, `${program}.ts`), files.opsCfg, files.config]
-        : ['monitor/main.ts', '--opsCfg', files.opsCfg, '--config', files.config];
     const probe = isProbed ? ['--import', join(import.meta.dirname, 'loop-probe.ts')] : [];
-    const child =
-      program === 'haproxy'
-        ? await startHaproxy(world, folder, port)
-        : spawn(process.execPath, [...nodeFlags, ...probe, ...args], {
-            cwd: root,
-            stdio: ['ignore', 'ignore', program === 'monitor' ? 'ignore' : 'inherit', 'ipc'],
-          });
+    const launch = { cwd: root, nodeFlags: [...nodeFlags, ...probe] };
+    let child: ChildProcess;
+    if (program === 'haproxy') child = await startHaproxy(world, folder, port);
+    else if (program === 'monitor') child = spawnMonitor('monitor/main.ts', files, launch);
+    else {
+      const baseline = join(import.meta.dirname, `${program}.ts`);
+      child = spawnMonitor(baseline, [files.opsCfg, files.config], { ...launch, output: 'inherit' });
+    }
     const started = new MonitorUnderTest(`http://127.0.0.1:${port}`, trafficOps, folder, child);
     await started.#untilReady(program);
     return started;

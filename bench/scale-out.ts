@@ -1,6 +1,6 @@
 /** Does adding groups make each monitor's work smaller? Runs one CDN with groups of two real monitors. */
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { constants, setPriority, tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CacheName, monitorName } from '../common/ids.ts';
 import { freePort } from '../sim/listening.ts';
-import { writeMonitorFiles } from '../sim/monitor-process.ts';
+import { spawnMonitor, writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
 import { buildWorld, type WorldOptions } from '../sim/world.ts';
 import { cpuSeconds, residentMb } from './process-usage.ts';
@@ -127,8 +127,7 @@ async function startMonitor(
   };
   const files = await writeMonitorFiles(join(folder, monitor.name), cdn.trafficOps, monitor, settings);
   const cwd = process.env['BENCH_ROOT'] ?? dirname(import.meta.dirname);
-  const args = ['monitor/main.ts', '--opsCfg', files.opsCfg, '--config', files.config];
-  const child = spawn(process.execPath, args, { cwd, stdio: 'ignore' });
+  const child = spawnMonitor('monitor/main.ts', files, { cwd });
   // Busy monitors must not starve this process, which plays the caches.
   if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
   return { url: `http://127.0.0.1:${monitor.port}`, child };

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AssignmentDocument, encodeAssignment } from '../common/assignment/document.ts';
 import { cdnName, groupName, monitorName } from '../common/ids.ts';
-import { writeMonitorFiles } from '../sim/monitor-process.ts';
+import { spawnMonitor, writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
 import { cpuSeconds, privateMb, residentMb } from './process-usage.ts';
 
@@ -155,11 +155,10 @@ async function startMember(
     failovers: [],
   };
   await writeFile(assignment, encodeAssignment(document));
-  const args = [...LEAN.flags, 'monitor/main.ts', '--opsCfg', files.opsCfg, '--config', files.config];
-  const child = spawn(process.execPath, args, {
+  const child = spawnMonitor('monitor/main.ts', files, {
     cwd: dirname(import.meta.dirname),
     env: { ...process.env, ...LEAN.environment },
-    stdio: ['ignore', 'ignore', 'ignore'],
+    nodeFlags: LEAN.flags,
   });
   return { name: monitor.name, url: `http://127.0.0.1:${monitor.port}`, child };
 }

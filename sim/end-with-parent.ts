@@ -1,5 +1,5 @@
 /**
- * The demo loads this into each monitor that it starts (`--import`). When the demo ends, even by SIGKILL, the
+ * `spawnMonitor` loads this into each monitor (`--import`). When the parent process ends, even by SIGKILL, the
  * channel between them closes, and the monitor ends too.
  */
 process.on('disconnect', () => process.exit(1));

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type IOType, type SpawnOptions, spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -8,6 +8,28 @@ import type { WorldMonitor } from './world-parts.ts';
 
 const MAX_OUTPUT_LINES = 40;
 const STOP_TIMEOUT_MS = 5000;
+
+interface LaunchOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'detached'> {
+  /** Defaults to this program's own Node.js. */
+  readonly node?: string;
+  readonly nodeFlags?: readonly string[];
+  /** Where stdout and stderr go. By default they are dropped. */
+  readonly output?: IOType;
+}
+
+/** Starts the module `main` with its config files or other arguments. The process ends when this one does. */
+export function spawnMonitor(
+  main: string,
+  given: MonitorFiles | readonly string[],
+  { node = process.execPath, nodeFlags = [], output = 'ignore', ...options }: LaunchOptions,
+): ChildProcess {
+  const guard = pathToFileURL(moduleFile('sim/end-with-parent')).href;
+  const args = 'opsCfg' in given ? ['--opsCfg', given.opsCfg, '--config', given.config] : given;
+  return spawn(node, [...nodeFlags, '--import', guard, main, ...args], {
+    ...options,
+    stdio: ['ignore', output, output, 'ipc'],
+  });
+}
 
 /** A Traffic Monitor as a child process that never outlives this one. */
 export class MonitorProcess {
@@ -19,18 +41,8 @@ export class MonitorProcess {
 
   /** Starts the module `main` with this program's own Node. */
   constructor(main: string, files: MonitorFiles) {
-    const guard = pathToFileURL(moduleFile('sim/end-with-parent')).href;
-    this.#child = spawn(
-      process.execPath,
-      ['--import', guard, main, '--opsCfg', files.opsCfg, '--config', files.config],
-      {
-        cwd: projectFolder,
-        // A separate process group keeps Ctrl-C from reaching the monitor, so that the demo can stop it
-        // cleanly.
-        detached: true,
-        stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      },
-    );
+    // A separate process group keeps Ctrl-C from reaching the monitor, so that the demo can stop it cleanly.
+    this.#child = spawnMonitor(main, files, { cwd: projectFolder, detached: true, output: 'pipe' });
     this.#child.stdout?.on('data', (chunk: Buffer) => this.#keep(chunk));
     this.#child.stderr?.on('data', (chunk: Buffer) => this.#keep(chunk));
     this.ended = new Promise((resolve) => {

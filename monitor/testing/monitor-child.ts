@@ -1,10 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { until } from '../../common/testing/waiting.ts';
+import { spawnMonitor } from '../../sim/monitor-process.ts';
 import type { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { type Answer, ask } from './asking.ts';
 import { freePort } from './servers.ts';
@@ -13,7 +13,6 @@ import { freePort } from './servers.ts';
 const START_MS = 120_000;
 
 const MAIN = join(import.meta.dirname, '..', 'main.ts');
-const GUARD = pathToFileURL(join(import.meta.dirname, '..', '..', 'sim', 'end-with-parent.ts')).href;
 
 /** Node.js, and the file that it starts. */
 export type Program = readonly [node: string, main: string];
@@ -32,9 +31,7 @@ export class MonitorChild {
   #end: Ended | null = null;
 
   constructor(t: TestContext, args: readonly string[], [node, main]: Program = [process.execPath, MAIN]) {
-    this.#child = spawn(node, ['--import', GUARD, main, ...args], {
-      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-    });
+    this.#child = spawnMonitor(main, args, { node, output: 'pipe' });
     this.#child.stdout?.on('data', (chunk: Buffer) => {
       this.stdout += chunk.toString();
     });
