@@ -13,12 +13,13 @@ const BREAKS = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
+/** Writes each UTF-16 unit as `\uXXXX`, as JSON does. */
+export const unicodeEscaped = (text: string): string =>
+  text.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
 /** Escapes control characters as in JSON, so that no message can forge a log line. */
 export const oneLine = (text: string): string =>
-  text.replace(
-    BREAKS,
-    (found) => SHORT_ESCAPES[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+  text.replace(BREAKS, (found) => SHORT_ESCAPES[found] ?? unicodeEscaped(found));
 
 /**
  * Formats a JSON line of the operator or the monitor: `time`, `level`, the given fields, `message`.

@@ -8,3 +8,13 @@ export function certificatesIn(pem: string): X509Certificate[] {
   if (found.length === 0) throw new Error('it contains no PEM certificate');
   return found.map((text) => new X509Certificate(text));
 }
+
+/** @throws Error if a valid certificate would be replaced by one that has expired or is not valid yet */
+export function checkReplacement<Certificate>(
+  inUse: Certificate | null | undefined,
+  next: Certificate | null | undefined,
+  problemOf: (certificate: Certificate) => string | null,
+): void {
+  const problem = inUse && next && problemOf(inUse) === null ? problemOf(next) : null;
+  if (problem !== null) throw new Error(problem);
+}

@@ -13,7 +13,7 @@ import { ConfigReloader } from './config-reloader.ts';
 import { createLogs, type MonitorLogs } from './log/logs.ts';
 import { formatUserAgent, type Identity, NO_REVISION } from './serve/identity.ts';
 import { TrafficMonitor } from './traffic-monitor.ts';
-import { collectByHeapSize } from './v8-tuning.ts';
+import { tuneV8 } from './v8-tuning.ts';
 
 const READY_CHECK_INTERVAL_MS = 200;
 
@@ -62,7 +62,7 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   if (asksForCheck(args)) return checkAndExit(args);
   const files = parseArguments(args);
   const settings = await readStartSettings(files, process.env);
-  collectByHeapSize(settings.monitor.statPolling);
+  tuneV8(settings.monitor.statPolling);
   const logs = openLogs(settings);
   logUnknownKeys(settings, logs.for('config'));
   if (!hasSource(settings.ops))

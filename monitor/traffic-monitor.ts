@@ -1,8 +1,9 @@
 import { getHeapStatistics } from 'node:v8';
 import { monitorName } from '../common/ids.ts';
 import { messageOf, stackOf } from '../common/log.ts';
+import { checkReplacement } from '../common/pem.ts';
 import { hostsOfSite, listedSites } from '../common/sites/listed-sites.ts';
-import { checkReplacement } from '../common/traffic-ops/client-certificate.ts';
+import { validityProblem } from '../common/traffic-ops/client-certificate.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { cdnFileName, keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
@@ -144,7 +145,7 @@ export class TrafficMonitor {
   async reload(settings: Settings): Promise<void> {
     const key = keyNeedingRestart(this.#settings, settings);
     if (key !== null) throw new Error(`${key} cannot be changed while the monitor runs; restart it`);
-    checkReplacement(this.#settings.ops.clientCertificate, settings.ops.clientCertificate, Date.now());
+    checkReplacement(this.#settings.ops.clientCertificate, settings.ops.clientCertificate, validityProblem);
     if (settings.monitor.site !== null) await this.#siteFiles?.checkReload(settings.monitor.site);
     this.#logs.reopen(settings.monitor.logs, settings.monitor.logFormat);
     await this.#serving.listen(settings, await this.#pages(settings));

@@ -25,7 +25,8 @@ export function collectionFlags(
   return flags;
 }
 
-export function collectByHeapSize(hasStatistics = true): void {
+/** Tunes the garbage collector and the compiler at startup. */
+export function tuneV8(hasStatistics: boolean): void {
   for (const flag of collectionFlags(hasStatistics, process)) setFlagsFromString(flag);
   if (!hasStatistics) for (const flag of sizeFlags('small', process)) setFlagsFromString(flag);
 }
@@ -56,7 +57,7 @@ export function growIfLarge(polledCaches: number, hasStatistics: boolean): void 
 /** The delay of the collection, so that several changes in a row cause only one. */
 const SETTLE_MS = 3000;
 
-let timer: NodeJS.Timeout | null = null;
+let timer: NodeJS.Timeout | undefined;
 
 /**
  * Frees the garbage of a snapshot, which is several times its size. With few polls, V8 would keep it for
@@ -65,10 +66,6 @@ let timer: NodeJS.Timeout | null = null;
 export function scheduleGc(): void {
   const { gc } = globalThis;
   if (gc === undefined) return;
-  if (timer !== null) clearTimeout(timer);
-  timer = setTimeout(() => {
-    timer = null;
-    gc();
-  }, SETTLE_MS);
-  timer.unref();
+  clearTimeout(timer);
+  timer = setTimeout(() => gc(), SETTLE_MS).unref();
 }

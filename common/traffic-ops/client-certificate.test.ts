@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
 import { test } from 'node:test';
+import { checkReplacement } from '../pem.ts';
 import { makeChain } from '../testing/certificate-chain.ts';
-import { checkReplacement, parseClientCertificate, validityProblem } from './client-certificate.ts';
+import { parseClientCertificate, validityProblem } from './client-certificate.ts';
 
 const parse = ({ cert, key }: { cert: string; key: string }) =>
   parseClientCertificate({ name: 'tls.crt', text: cert }, { name: 'tls.key', text: key });
@@ -63,9 +64,12 @@ test('a client certificate', async (t) => {
 
   await t.test('is not replaced by one with wrong dates while it is valid', () => {
     const early = { ...good, validFromMs: good.expiresMs + 10, expiresMs: good.expiresMs + 20 };
-    assert.throws(() => checkReplacement(good, early, good.expiresMs), /not valid before/);
-    checkReplacement(good, early, good.expiresMs + 1);
-    checkReplacement(undefined, early, good.expiresMs);
-    checkReplacement(good, undefined, good.expiresMs);
+    assert.throws(
+      () => checkReplacement(good, early, (one) => validityProblem(one, good.expiresMs)),
+      /not valid before/,
+    );
+    checkReplacement(good, early, (one) => validityProblem(one, good.expiresMs + 1));
+    checkReplacement(undefined, early, (one) => validityProblem(one, good.expiresMs));
+    checkReplacement(good, undefined, (one) => validityProblem(one, good.expiresMs));
   });
 });

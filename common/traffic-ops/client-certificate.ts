@@ -90,23 +90,15 @@ export const certificateSummary = (certificate: ClientCertificate): string =>
   `${described(certificate)}, valid until ${timeText(certificate.expiresMs)}`;
 
 /** Returns why the certificate is not valid at this time and what to do. Null if it is, or if there is none. */
-export function validityProblem(certificate: ClientCertificate | undefined, nowMs: number): string | null {
+export function validityProblem(
+  certificate: ClientCertificate | undefined,
+  nowMs = Date.now(),
+): string | null {
   if (certificate === undefined) return null;
   const { validFromMs, expiresMs } = certificate;
   if (nowMs > expiresMs) return `${described(certificate)} expired on ${timeText(expiresMs)}: renew it`;
   if (nowMs >= validFromMs) return null;
   return `${described(certificate)} is not valid before ${timeText(validFromMs)}: check the clocks of this machine and of the CA`;
-}
-
-/** @throws Error if a valid certificate would be replaced by one that has expired or is not valid yet */
-export function checkReplacement(
-  inUse: ClientCertificate | undefined,
-  wanted: ClientCertificate | undefined,
-  nowMs: number,
-): void {
-  const problem = validityProblem(wanted, nowMs);
-  if (problem !== null && inUse !== undefined && validityProblem(inUse, nowMs) === null)
-    throw new Error(problem);
 }
 
 /**

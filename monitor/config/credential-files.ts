@@ -2,11 +2,11 @@ import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { nullIfMissing } from '../../common/files.ts';
 import { type Log, messageOf } from '../../common/log.ts';
+import { checkReplacement } from '../../common/pem.ts';
 import { UNDECODABLE } from '../../common/text-encoding.ts';
 import {
   type ClientCertificate,
   certificateSummary,
-  checkReplacement,
   type PemSource,
   parseClientCertificate,
   validityProblem,
@@ -113,6 +113,6 @@ async function reloadCredentials({ inUse, onChange, log }: CredentialFilesOption
 /** Returns undefined if the files have the pair in use. @throws Error if they must not replace it */
 async function renewedCertificate(inUse: OpsSettings): Promise<ClientCertificate | undefined> {
   const found = await readClientCertificate(inUse, null);
-  checkReplacement(inUse.clientCertificate, found, Date.now());
+  checkReplacement(inUse.clientCertificate, found, validityProblem);
   return isDeepStrictEqual(found, inUse.clientCertificate) ? undefined : found;
 }

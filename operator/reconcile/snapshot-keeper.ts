@@ -3,6 +3,7 @@ import { gunzipSync, gzip } from 'node:zlib';
 import type { CdnName } from '../../common/ids.ts';
 import type { ConfigMap } from '../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import { checkReplacement } from '../../common/pem.ts';
 import { type BackupDocuments, decodeBackup } from '../../common/snapshot/feed/backup-files.ts';
 import {
   TrafficOpsFeed,
@@ -13,7 +14,7 @@ import { LastingProblem } from '../../common/snapshot/feed/feed-state.ts';
 import { pieceNames, SEED_FILES } from '../../common/snapshot/feed/snapshot-seed.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import { type Clock, monotonicClock } from '../../common/time.ts';
-import { certificateSummary, checkReplacement } from '../../common/traffic-ops/client-certificate.ts';
+import { certificateSummary, validityProblem } from '../../common/traffic-ops/client-certificate.ts';
 import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import { withoutCredentials } from '../../common/url-credentials.ts';
@@ -193,7 +194,7 @@ export class SnapshotKeeper {
     try {
       const connection = await this.#options.connect(signal);
       const [inUse, wanted] = [this.#connection?.clientCertificate, connection.clientCertificate];
-      checkReplacement(inUse, wanted, Date.now());
+      checkReplacement(inUse, wanted, validityProblem);
       if (wanted !== undefined && wanted.cert !== inUse?.cert)
         this.#options.log.info(`loaded ${certificateSummary(wanted)}`);
       this.#connectProblem = null;

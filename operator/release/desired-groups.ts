@@ -25,37 +25,23 @@ export function decodeGroups(text: string): DesiredGroup[] {
     const { name, spec } = (entry ?? {}) as Partial<DesiredGroup>;
     if (typeof name !== 'string' || name === '') throw new Error(`groups[${index}] has no name`);
     if (!isJsonObject(spec)) throw new Error(`group ${name} has no spec`);
-    return { name, spec: withoutEmptyParts(withoutNulls(spec)) };
+    return { name, spec: withoutUnset(spec) };
   });
 }
 
-/**
- * Removes fields that are null: with null, a group removes a value of `groupDefaults`. In a pod spec null
- * stays, because there it removes a field that the operator sets.
- */
-function withoutNulls(value: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-  return Object.fromEntries(
-    Object.entries(value)
-      .filter(([, inner]) => inner !== null)
-      .map(([key, inner]) => [key, isJsonObject(inner) && key !== 'spec' ? withoutNulls(inner) : inner]),
-  );
-}
-
 /** Parts for which empty means the same as missing. */
-const parts: readonly string[] = ['annotations', 'labels', 'spec', 'monitorConfig'];
-/** Objects that may contain such parts. A pod spec is not one of them, so nothing in it is changed. */
-const holders: readonly string[] = ['podTemplate', 'metadata', 'service'];
+const PARTS = ['annotations', 'labels', 'spec', 'podTemplate', 'metadata', 'service', 'monitorConfig'];
 
 /**
- * Removes empty parts, and objects that contain nothing else. If an empty part had content before,
- * server-side apply would write null, which the CRD rejects.
+ * Removes nulls and empty parts, as `tm.removeUnset` does in the chart. With null, a group removes a value of
+ * `groupDefaults`. If an empty part had content before, server-side apply would write null, which the CRD rejects.
+ * A pod spec stays as it is, because there null removes a field that the operator sets.
  */
-function withoutEmptyParts(value: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+function withoutUnset(value: DesiredGroup['spec']): DesiredGroup['spec'] {
   const entries = Object.entries(value).flatMap(([key, inner]): [string, unknown][] => {
-    if (!isJsonObject(inner)) return [[key, inner]];
-    const kept = holders.includes(key) ? withoutEmptyParts(inner) : inner;
-    const isLeftOut = Object.keys(kept).length === 0 && [...parts, ...holders].includes(key);
-    return isLeftOut ? [] : [[key, kept]];
+    if (!isJsonObject(inner)) return inner === null ? [] : [[key, inner]];
+    const kept = key === 'spec' ? inner : withoutUnset(inner);
+    return Object.keys(kept).length === 0 && PARTS.includes(key) ? [] : [[key, kept]];
   });
   return Object.fromEntries(entries);
 }

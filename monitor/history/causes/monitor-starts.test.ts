@@ -13,6 +13,10 @@ function monitor(name: string, startedMs: number, site = '') {
   return { starts, lines };
 }
 
+/** Passes rows on as if the request took no time. */
+const receive = (starts: MonitorStarts, rows: unknown, nowMs: number): void =>
+  starts.receive(rows, nowMs, nowMs);
+
 it('logs its own start and stop', () => {
   const { starts, lines } = monitor('a', T);
   starts.started();
@@ -32,24 +36,24 @@ it("logs another monitor's stop once, passes it on, and forgets it at the next s
     [T + 9000, T + 600_000].map((ms) => a.starts.wasStopped('b', ms)),
     [true, false],
   );
-  a.starts.receive(monitor('b', T + 10_000).starts.rows(T + 11_000), T + 11_000);
+  receive(a.starts, monitor('b', T + 10_000).starts.rows(T + 11_000), T + 11_000);
   a.starts.receiveStops(c.starts.stopRows(T + 12_000), T + 12_000);
   assert.deepEqual([a.lines.length, a.starts.wasStopped('b', T + 13_000)], [2, false]);
 });
 
 it('logs a later start once, on its own clock, however late the reports arrive', () => {
   const { starts, lines } = monitor('a', T);
-  starts.receive(monitor('b', T - 90_000).starts.rows(T + 1000), T + 1000);
+  receive(starts, monitor('b', T - 90_000).starts.rows(T + 1000), T + 1000);
   assert.deepEqual(lines, [], 'it was running already');
   const skewMs = -3_600_000;
   const b = monitor('b', T + 9000 + skewMs).starts;
-  for (const delayMs of [100, 20_000, 0]) starts.receive(b.rows(T + 10_000 + skewMs), T + 10_000 + delayMs);
+  for (const delayMs of [100, 20_000, 0]) receive(starts, b.rows(T + 10_000 + skewMs), T + 10_000 + delayMs);
   assert.deepEqual(lines, ['b started 9100: version 1.2']);
 });
 
 it('logs a start shortly before its own, which the history that it inherits may still lack', () => {
   const { starts, lines } = monitor('a', T);
-  starts.receive(monitor('b', T - 400).starts.rows(T + 3000), T + 3000);
+  receive(starts, monitor('b', T - 400).starts.rows(T + 3000), T + 3000);
   assert.deepEqual(lines, ['b started -400: version 1.2']);
 });
 
@@ -67,18 +71,18 @@ it('logs the exact time of a start after a slow request, unless the clocks disag
 
 it('hears of a start through a third monitor, and ignores earlier runs that it still passes on', () => {
   const [a, relay] = [monitor('a', T), monitor('relay', T - 90_000)];
-  relay.starts.receive(monitor('c', T + 1000).starts.rows(T + 2000), T + 2000);
-  relay.starts.receive(a.starts.rows(T + 2000), T + 2000);
-  a.starts.receive(relay.starts.rows(T + 3000), T + 3000);
-  a.starts.receive(monitor('c', T + 4000).starts.rows(T + 5000), T + 5000);
-  a.starts.receive(relay.starts.rows(T + 6000), T + 6000);
+  receive(relay.starts, monitor('c', T + 1000).starts.rows(T + 2000), T + 2000);
+  receive(relay.starts, a.starts.rows(T + 2000), T + 2000);
+  receive(a.starts, relay.starts.rows(T + 3000), T + 3000);
+  receive(a.starts, monitor('c', T + 4000).starts.rows(T + 5000), T + 5000);
+  receive(a.starts, relay.starts.rows(T + 6000), T + 6000);
   assert.deepEqual(a.lines, ['c started 1000: version 1.2', 'c started 4000: version 1.2']);
   assert.equal(relay.starts.rows(T + 70_000).length, 1, 'later it reports only itself');
 });
 
 it('tells monitors of the same name in two sites apart', () => {
   const { starts, lines } = monitor('a', T, 'eu');
-  starts.receive(monitor('a', T + 1, 'us').starts.rows(T + 9), T + 9);
+  receive(starts, monitor('a', T + 1, 'us').starts.rows(T + 9), T + 9);
   assert.deepEqual(lines, ['a started 1: version 1.2, site us']);
 });
 
@@ -93,9 +97,10 @@ it("reads a legacy peer's start from its ETag", () => {
 it('skips invalid rows, and limits the others', () => {
   const { starts, lines } = monitor('a', T);
   for (const rows of [undefined, {}, [null, [], ['b', 1, -1, '', ''], ['x'.repeat(999), 1, 0, '', '']]])
-    starts.receive(rows, T + 1);
+    receive(starts, rows, T + 1);
   assert.deepEqual(lines, []);
-  starts.receive(
+  receive(
+    starts,
     Array.from({ length: 500 }, (_, index) => [`m${index}`, 1, 0, '', '']),
     T + 1,
   );

@@ -95,7 +95,7 @@ export class MonitorStarts {
    * Takes another monitor's `rows`, which it wrote between `sentMs` and `arrivedMs`. Invalid ones are skipped: they
    * must not fail its report.
    */
-  receive(rows: unknown, arrivedMs: number, sentMs = arrivedMs): void {
+  receive(rows: unknown, arrivedMs: number, sentMs: number): void {
     for (const [name, startedMs, ageMs, version, site] of validRows(rows)) {
       // If the clocks agree, all monitors record the same time, however slow the request was.
       const timeMs = Math.max(sentMs - ageMs, Math.min(startedMs, arrivedMs - ageMs));

@@ -1,12 +1,12 @@
+import { unicodeEscaped } from '../../../common/log.ts';
+
 const unsafe = /[<>&\u2028\u2029]/g;
 
 /** Returns a JSON string with the HTML-safe escapes of Go's standard encoder. */
 export function htmlSafeString(text: string): string {
   const plain = JSON.stringify(text);
-  return unsafe.test(plain) ? plain.replace(unsafe, escaped) : plain;
+  return unsafe.test(plain) ? plain.replace(unsafe, unicodeEscaped) : plain;
 }
-
-const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 const UNSET_TIME = '0001-01-01T00:00:00Z';
 

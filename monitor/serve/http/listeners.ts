@@ -5,6 +5,7 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import { createSecureContext } from 'node:tls';
 import { answerHalfClosed } from '../../../common/http/half-open.ts';
 import { codeOf, type Log, messageOf } from '../../../common/log.ts';
+import { checkReplacement } from '../../../common/pem.ts';
 import { FileWatcher } from '../../config/file-watcher.ts';
 import type { Settings } from '../../config/settings.ts';
 import { admit, limitClients } from './client-limits.ts';
@@ -47,7 +48,7 @@ export class Listeners {
     const expiry = expiryProblem(certificate);
     const isInUse = certificate !== null && this.#certificate?.cert.equals(certificate.cert) === true;
     if (expiry !== null && before.plain !== null && !isInUse) throw new Error(expiry);
-    checkReplacement(this.#certificate, certificate);
+    checkReplacement(this.#certificate, certificate, validityProblem);
     const secure = certificate === null ? null : await this.#openSecure(ops.httpsListener, certificate);
     try {
       this.#plain = await this.#openPlain(ops.httpListener);
@@ -77,7 +78,7 @@ export class Listeners {
     const certificate = await readCertificate(current.certFile, current.keyFile);
     // A SIGHUP may have replaced it in the meantime.
     if (this.#certificate !== current || isSameCertificate(certificate, current)) return false;
-    checkReplacement(current, certificate);
+    checkReplacement(current, certificate, validityProblem);
     this.#secure?.server.setSecureContext(certificate);
     this.#certificate = certificate;
     return true;
@@ -157,17 +158,10 @@ function expiryProblem(certificate: Certificate | null): string | null {
   return `certFile "${certificate.certFile}" expired on ${end.toISOString()}, so HTTPS clients refuse it; replace it`;
 }
 
-function startProblem(certificate: Certificate): string | null {
+function validityProblem(certificate: Certificate): string | null {
   const start = new X509Certificate(certificate.cert).validFromDate;
-  if (start.getTime() <= Date.now()) return null;
+  if (start.getTime() <= Date.now()) return expiryProblem(certificate);
   return `certFile "${certificate.certFile}" is not valid before ${start.toISOString()}; check the clocks of this machine and of the CA`;
-}
-
-/** @throws Error if a valid certificate would be replaced by one that has expired or is not valid yet */
-function checkReplacement(inUse: Certificate | null, next: Certificate | null): void {
-  if (inUse === null || next === null || (expiryProblem(inUse) ?? startProblem(inUse)) !== null) return;
-  const problem = expiryProblem(next) ?? startProblem(next);
-  if (problem !== null) throw new Error(problem);
 }
 
 const isSameCertificate = (a: Certificate, b: Certificate): boolean =>
