@@ -1,3 +1,5 @@
+import { getOrCreate } from './maps.ts';
+
 /** A logger. A message states what failed, on which object, what is kept and what to do. */
 export interface Log {
   error(message: string): void;
@@ -48,8 +50,7 @@ export class LogThrottle {
 
   /** Returns true if this failure should be logged now, and records the time if so. */
   admit(topic: string, cause: string, now: number): boolean {
-    const causes = this.#loggedAt.get(topic) ?? new Map<string, number>();
-    this.#loggedAt.set(topic, causes);
+    const causes = getOrCreate(this.#loggedAt, topic, () => new Map<string, number>());
     const last = causes.get(cause);
     // A time in the future means that the clock was set back.
     if (last !== undefined && last <= now && now - last < this.#quietMs) return false;

@@ -1,3 +1,5 @@
+import { getOrCreate } from './maps.ts';
+
 /**
  * Compares strings by their UTF-8 bytes, as Go does. JavaScript compares UTF-16 units, which gives a
  * different order beyond U+FFFF.
@@ -52,9 +54,7 @@ export class StringInterner {
   }
 
   list<Text extends string>(texts: readonly Text[]): readonly Text[] {
-    const result = this.#results.get(texts) ?? this.#sharedList(texts);
-    this.#results.set(texts, result);
-    return result as readonly Text[];
+    return getOrCreate(this.#results, texts, () => this.#sharedList(texts)) as readonly Text[];
   }
 
   #sharedList(texts: readonly string[]): readonly string[] {

@@ -1,4 +1,5 @@
 import type { CachegroupName, CdnName, GroupName, MonitorName } from '../ids.ts';
+import { getOrCreate } from '../maps.ts';
 import { byByteOrder } from '../strings.ts';
 
 /**
@@ -108,11 +109,7 @@ export function sameContent(a: AssignmentDocument, b: AssignmentDocument): boole
 const knownGroups = new WeakMap<readonly AssignedGroup[], string>();
 
 function groupsText(groups: readonly AssignedGroup[]): string {
-  const known = knownGroups.get(groups);
-  if (known !== undefined) return known;
-  const text = list('groups', sortedBy('name', groups).map(groupLine));
-  knownGroups.set(groups, text);
-  return text;
+  return getOrCreate(knownGroups, groups, () => list('groups', sortedBy('name', groups).map(groupLine)));
 }
 
 function groupLine({ name, cachegroups, members }: AssignedGroup): string {

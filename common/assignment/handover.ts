@@ -1,4 +1,5 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
+import { getOrCreate } from '../maps.ts';
 import type { AssignmentDocument, Handover } from './document.ts';
 
 /** A handover in progress. */
@@ -93,9 +94,7 @@ export function ownershipIn(document: AssignmentDocument, nowMs: number): Owners
   const owners = new Map<CachegroupName, GroupName[]>();
   for (const { name, cachegroups } of groups) {
     for (const cachegroup of cachegroups) {
-      const known = owners.get(cachegroup);
-      if (known === undefined) owners.set(cachegroup, [name]);
-      else known.push(name);
+      getOrCreate(owners, cachegroup, () => []).push(name);
     }
   }
   return { revision, owners, pending: handovers.map((one) => ({ ...one, revision, sinceMs: nowMs })) };

@@ -5,6 +5,7 @@ import {
   type SecureContext,
   type SecureContextOptions,
 } from 'node:tls';
+import { getOrCreate } from '../maps.ts';
 
 /** Returns the authorities of the operating system, of Node.js and of `NODE_EXTRA_CA_CERTS`. */
 export const systemAuthorities = (): string[] => [
@@ -26,7 +27,5 @@ export function trustContext({ ca, cert, key }: Trust = {}): SecureContext {
   if (ca !== undefined || cert !== undefined) return create();
   // Parsing the system's authorities takes tens of milliseconds.
   const defaults = getCACertificates('default');
-  const context = systemContexts.get(defaults) ?? create();
-  systemContexts.set(defaults, context);
-  return context;
+  return getOrCreate(systemContexts, defaults, create);
 }

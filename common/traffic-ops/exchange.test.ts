@@ -4,7 +4,8 @@ import net from 'node:net';
 import { describe, it, test } from 'node:test';
 import { issueCertificate } from '../testing/issue-certificate.ts';
 import { beforeConnected, resolveNameTo, slowServer } from '../testing/slow-server.ts';
-import { HttpExchange, withoutCredentials } from './exchange.ts';
+import { withoutCredentials } from '../url-credentials.ts';
+import { HttpExchange } from './exchange.ts';
 
 const { signal } = new AbortController();
 

@@ -13,8 +13,6 @@ import { type ClientCertificate, refusalReason } from './client-certificate.ts';
 import { TrafficOpsError } from './errors.ts';
 import { decodeBody, MAX_RESPONSE_BYTES, ResponseTooLarge, receive } from './response-body.ts';
 
-export { withoutCredentials } from '../url-credentials.ts';
-
 /** An HTTP response with any status. */
 export interface HttpResponse {
   readonly status: number;

@@ -1,4 +1,5 @@
 import type { CachegroupName, CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { getOrCreate } from '../../common/maps.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { StringInterner } from '../../common/strings.ts';
@@ -20,7 +21,7 @@ export function deliveryServicesByCache(
       untyped.add(xmlId);
       nodes ??= crConfig?.topologies.get(crConfig.services.get(xmlId)?.topology ?? '');
     }
-    for (const cachegroup of nodes ?? []) append(byCachegroup, cachegroup, xmlId);
+    for (const cachegroup of nodes ?? []) getOrCreate(byCachegroup, cachegroup, () => []).push(xmlId);
   }
   const assigned = new Map<CacheName, readonly DeliveryServiceId[]>();
   // Most caches have identical lists, which share one array to save memory.
@@ -44,10 +45,4 @@ export function deliveryServicesByCache(
     }
   }
   return assigned;
-}
-
-function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
-  else list.push(value);
 }

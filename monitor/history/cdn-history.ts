@@ -300,7 +300,10 @@ export class CdnHistory {
     const timeMs = Math.max(cache.since.timeMs, (last?.timeMs ?? 0) + 1);
     const isUnseen = cache.since.isLonger && !this.watched.includes(cache.since.timeMs - 1);
     this.log.add({
-      ...{ timeMs, subject: 'cache', name, cachegroup: server.cachegroup },
+      timeMs,
+      subject: 'cache',
+      name,
+      cachegroup: server.cachegroup,
       kind: isUnseen && kind === 'down' ? 'already-down' : kind,
       reason: isUnseen && kind === 'up' ? 'it recovered while no monitor was watching' : reasonOf(cache),
     });
@@ -316,8 +319,12 @@ function until(data: HistoryData, nowMs: number): HistoryData {
     items.filter(({ timeMs }) => timeMs <= nowMs);
   const { watched, hours, points, weekPoints, samples } = data;
   return {
-    ...{ ...data, watched: within(watched, [0, nowMs]), hours: past(hours) },
-    ...{ points: past(points), weekPoints: past(weekPoints), samples: past(samples) },
+    ...data,
+    watched: within(watched, [0, nowMs]),
+    hours: past(hours),
+    points: past(points),
+    weekPoints: past(weekPoints),
+    samples: past(samples),
   };
 }
 

@@ -36,7 +36,7 @@ export class AnswerQueue {
   add(result: PollResult, handle: Handler): Promise<number> {
     const bytes = result.outcome.kind === 'answer' ? result.outcome.body.length : 0;
     const queued = new QueuedAnswer(result);
-    if (!this.#budget.hold(queued, bytes)) queued.evict();
+    if (!this.#budget.reserve(queued, bytes)) queued.evict();
     const slicer = bytes > HUGE_BYTES ? this.#huge : this.#usual;
     return slicer.run(this.#read(queued, handle), queued).then(() => queued.cpuMs);
   }

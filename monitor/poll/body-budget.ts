@@ -32,7 +32,7 @@ export class BodyBudget {
    * higher.
    * @returns false if the caller must drop this body; its `evict` is not called
    */
-  hold(holder: BodyHolder, bytes: number): boolean {
+  reserve(holder: BodyHolder, bytes: number): boolean {
     if (bytes <= UNCOUNTED_BYTES) return true;
     this.release(holder);
     this.#held.set(holder, bytes);

@@ -353,15 +353,15 @@ describe('the budget of all bodies', () => {
   it('evicts the largest body, old or new', () => {
     const budget = new BodyBudget(100_000);
     const [large, small, larger] = [holder(), holder(), holder()];
-    assert.ok(budget.hold(large, 70_000) && budget.hold(small, 40_000));
-    assert.equal(budget.hold(larger, 80_000), false);
+    assert.ok(budget.reserve(large, 70_000) && budget.reserve(small, 40_000));
+    assert.equal(budget.reserve(larger, 80_000), false);
     assert.deepEqual([large.evictions, small.evictions, larger.evictions, budget.bytes], [1, 0, 0, 40_000]);
   });
 
   it('lets a single body have max_body_bytes, and never refuses a health poll', () => {
     const budget = new BodyBudget(100_000);
     const only = holder();
-    assert.ok(budget.hold(only, 500_000) && budget.hold(holder(), 2000));
+    assert.ok(budget.reserve(only, 500_000) && budget.reserve(holder(), 2000));
     assert.equal(only.evictions, 0);
   });
 
@@ -382,7 +382,7 @@ describe('the budget of all bodies', () => {
 
   it('counts the decompressed size of a body', async (t) => {
     const budget = new BodyBudget(1_000_000);
-    budget.hold(holder(), 100_000);
+    budget.reserve(holder(), 100_000);
     const bomb = gzipSync(Buffer.alloc(5_000_000));
     const options = { budget, maxBodyBytes: 10_000_000 };
     const outcome = await poll(t, says(head(bomb.length, 'Content-Encoding: gzip\r\n'), bomb), options);

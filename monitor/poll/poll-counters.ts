@@ -1,5 +1,5 @@
 import type { CachegroupName } from '../../common/ids.ts';
-import { keepOnly } from '../../common/maps.ts';
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import { FAILURE_CLASSES, type FailureClass } from './fetch-failure.ts';
 import { Histogram } from './histogram.ts';
 
@@ -72,11 +72,9 @@ export class PollCounters implements TickObserver {
   }
 
   #countersOf(cachegroup: CachegroupName): CachegroupCounters {
-    let counters = this.#byCachegroup.get(cachegroup);
-    if (counters === undefined) {
-      counters = { durations: new Histogram(DURATION_BOUNDS), failures: new Map() };
-      this.#byCachegroup.set(cachegroup, counters);
-    }
-    return counters;
+    return getOrCreate(this.#byCachegroup, cachegroup, () => ({
+      durations: new Histogram(DURATION_BOUNDS),
+      failures: new Map(),
+    }));
   }
 }

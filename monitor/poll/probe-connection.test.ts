@@ -184,7 +184,7 @@ describe('a poll with a service URL', () => {
 
   it('drops a waiting payload if smaller ones need the memory', async (t) => {
     const { outcome, budget, respond } = await waitingCacheOf(t);
-    budget.hold({ evict: () => assert.fail('the smaller body was dropped') }, 17_000);
+    budget.reserve({ evict: () => assert.fail('the smaller body was dropped') }, 17_000);
     respond();
     assert.equal(failureOf(await outcome).isEvicted, true);
   });

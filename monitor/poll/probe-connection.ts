@@ -35,7 +35,10 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
       ? NO_REQUEST
       : new RetryingConnection({
           ...options,
-          ...{ url: probe.url, fqdn, timeoutMs, authorization },
+          url: probe.url,
+          fqdn,
+          timeoutMs,
+          authorization,
           aliases: () => aliasesOf(target),
           asksForGzip: mayCrashOnGzip(target, probe.url)
             ? () => options.gzip?.allows(target, monotonicNow()) ?? false
@@ -46,7 +49,9 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
     ...options,
     ...probe.service,
     fqdn: probe.service.host?.replace(/:\d+$/, '') ?? fqdn,
-    ...{ timeoutMs, accept: '*/*', isStatusOnly: true },
+    timeoutMs,
+    accept: '*/*',
+    isStatusOnly: true,
     // This URL may lead to `stats_over_http` too.
     asksForGzip: () => false,
   });
@@ -81,7 +86,7 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
       if (service !== null) return done(this.#combine(payload, service, 0));
       arrivedMs = this.#timers.now();
       this.#waiting = payload;
-      if (payload.kind === 'answer' && !this.#budget.hold(this, payload.body.length)) this.evict();
+      if (payload.kind === 'answer' && !this.#budget.reserve(this, payload.body.length)) this.evict();
     }, timeoutMs);
     this.#serviceConnection().fetch((outcome) => {
       this.#replaced?.close();

@@ -33,7 +33,8 @@ export class ReceivedBody {
     if (size <= this.#buffer.length) return;
     if (size > this.#limitBytes) throw this.#tooLarge();
     const capacity = Math.min(Math.max(size, 2 * this.#buffer.length), this.#limitBytes);
-    if (!this.#budget.hold(this.#holder, capacity + this.#gzippedBytes)) throw new ResponseError('evicted');
+    if (!this.#budget.reserve(this.#holder, capacity + this.#gzippedBytes))
+      throw new ResponseError('evicted');
     const buffer = Buffer.allocUnsafe(capacity);
     if (this.#size > 0) this.#buffer.copy(buffer, 0, 0, this.#size);
     this.#buffer = buffer;

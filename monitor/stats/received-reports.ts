@@ -1,4 +1,5 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
+import { getOrCreate } from '../../common/maps.ts';
 import { sameNames } from './history/stat-layout.ts';
 import type { Contribution } from './reporting-cache.ts';
 
@@ -50,8 +51,7 @@ export class ReceivedReports {
    * the received counters stay, because there are no others.
    */
   recordOwnPoll(cache: CacheName, isGood: boolean, polledMs: number): boolean {
-    const own = this.#own.get(cache) ?? { good: 0, isKnown: false, polledMs: 0 };
-    this.#own.set(cache, own);
+    const own = getOrCreate(this.#own, cache, () => ({ good: 0, isKnown: false, polledMs: 0 }));
     if (isGood) own.good++;
     own.isKnown ||= !isGood || own.good >= 2;
     own.polledMs = polledMs;

@@ -280,7 +280,8 @@ function rememberedDocuments(
   });
 }
 
-function earliest(times: readonly (number | null)[]): number | null {
+/** Returns the least of the times, or null if there is none. */
+export function earliest(times: readonly (number | null)[]): number | null {
   const known = times.filter((time) => time !== null);
   return known.length === 0 ? null : Math.min(...known);
 }

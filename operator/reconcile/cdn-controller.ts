@@ -5,6 +5,7 @@ import type { AssignmentDocument, GroupMember } from '../../common/assignment/do
 import { type CdnName, cdnName, type GroupName } from '../../common/ids.ts';
 import { CONFIG_MAPS } from '../../common/kube/objects.ts';
 import type { Log } from '../../common/log.ts';
+import { getOrCreate } from '../../common/maps.ts';
 import { type Split, splitAmongSites } from '../../common/sites/split.ts';
 import { FileInConfigMap } from '../../common/snapshot/cdn-file/file-in-config-map.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
@@ -195,10 +196,9 @@ export class CdnController {
   }
 
   #shareOf(monitoring: MonitoringConfig): Share {
-    const share =
-      this.#shares.get(monitoring) ?? shareOf(monitoring, this.#context.settings.site?.name ?? null);
-    this.#shares.set(monitoring, share);
-    return share;
+    return getOrCreate(this.#shares, monitoring, () =>
+      shareOf(monitoring, this.#context.settings.site?.name ?? null),
+    );
   }
 
   /** Starts a new keeper if the access to Traffic Ops has changed. */

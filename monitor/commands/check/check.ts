@@ -150,8 +150,12 @@ async function checkPlan(
     );
   try {
     const plan = planMonitoring({
-      ...{ snapshot, crConfigServices, assignment, hostFamilies: familiesOfHost() },
-      ...{ settings: settings.monitor, self: monitorName(shortHostname(settings)) },
+      snapshot,
+      crConfigServices,
+      assignment,
+      hostFamilies: familiesOfHost(),
+      settings: settings.monitor,
+      self: monitorName(shortHostname(settings)),
     });
     report.warnByProfile([...plan.warnings, ...quorumWarnings(plan)]);
     for (const line of protectionLines(plan.caches.health.monitoredCaches, snapshot.source === 'file'))

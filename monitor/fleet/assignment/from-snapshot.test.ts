@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cachegroupName, cdnName, monitorName, profileName } from '../../../common/ids.ts';
 import type { MonitoringConfig, MonitorServer } from '../../../common/snapshot/monitoring.ts';
 import { cacheServer, monitoringConfig } from '../../testing/configs.ts';
-import { assignmentOfSnapshot, computeAssignment } from './from-snapshot.ts';
+import { computeAssignment } from './from-snapshot.ts';
 
 const monitor = (name: string, cachegroup: string, status = 'ONLINE'): MonitorServer => ({
   name: monitorName(name),
@@ -39,7 +39,7 @@ function configOf(monitors: readonly MonitorServer[]): MonitoringConfig {
 }
 
 const assignmentFor = (config: MonitoringConfig, self: string) =>
-  assignmentOfSnapshot(cdnName('cdn-1'), config, monitorName(self));
+  computeAssignment(cdnName('cdn-1'), config, monitorName(self)).document;
 
 describe('the assignment that follows from the Traffic Monitors of a snapshot', () => {
   it('makes a group of the monitors of each cachegroup, and lets groups take the closest cachegroup in turn', () => {

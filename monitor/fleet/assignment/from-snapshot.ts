@@ -10,6 +10,7 @@ import {
   groupName,
   type MonitorName,
 } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
 import type { Split } from '../../../common/sites/split.ts';
 import type { MonitoringConfig } from '../../../common/snapshot/monitoring.ts';
 import { CACHEGROUPS_PREFIX } from '../../../common/snapshot/parameters.ts';
@@ -27,15 +28,6 @@ export interface ComputedAssignment {
   readonly document: AssignmentDocument;
   /** Parameters in Traffic Ops that cannot be used as they are written. */
   readonly warnings: readonly string[];
-}
-
-/** Returns the document of `computeAssignment`, without its warnings. */
-export function assignmentOfSnapshot(
-  cdn: CdnName,
-  config: MonitoringConfig,
-  self: MonitorName,
-): AssignmentDocument {
-  return computeAssignment(cdn, config, self).document;
 }
 
 /**
@@ -62,9 +54,7 @@ export function computeAssignment(
     if (status !== own.status || cachegroup === '') continue;
     const group = groupName(cachegroup);
     const member = { name, host: fqdn, port };
-    const others = members.get(group);
-    if (others === undefined) members.set(group, [member]);
-    else others.push(member);
+    getOrCreate(members, group, () => []).push(member);
   }
   const names = [...members.keys()].sort(byByteOrder);
   const { polled, warnings } = cachegroupsOf(names, config);
@@ -100,8 +90,14 @@ export function siteAssignment(
     .filter(({ cachegroup, status }) => cachegroup === own?.cachegroup && status === own.status)
     .map(({ name, fqdn, port }) => ({ name, host: fqdn, port }));
   return {
-    ...{ version: 1, revision: COMPUTED_REVISION, cdn, group, redundancy: 'All' },
-    ...{ groups: [{ name: group, cachegroups: share, members }], handovers: [], failovers: [] },
+    version: 1,
+    revision: COMPUTED_REVISION,
+    cdn,
+    group,
+    redundancy: 'All',
+    groups: [{ name: group, cachegroups: share, members }],
+    handovers: [],
+    failovers: [],
   };
 }
 

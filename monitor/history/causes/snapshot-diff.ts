@@ -203,7 +203,12 @@ function isSameCache(was: CacheServer | undefined, is: CacheServer): boolean {
 function cacheValues({ profile, cachegroup, type, fqdn, port, httpsPort, interfaces }: CacheServer): Values {
   const each = (texts: (one: NetworkInterface) => string[]) => listText(interfaces.flatMap(texts));
   return {
-    ...{ profile, cachegroup, type, 'host name': fqdn, port, 'HTTPS port': httpsPort || undefined },
+    profile,
+    cachegroup,
+    type,
+    'host name': fqdn,
+    port,
+    'HTTPS port': httpsPort || undefined,
     'service addresses': each(({ addresses }) =>
       addresses.flatMap(({ address, serviceAddress }) => (serviceAddress ? [address] : [])),
     ),
@@ -230,7 +235,10 @@ const serviceValues = (service: DeliveryService): Values => ({
 });
 
 const monitorValues = ({ status, cachegroup, fqdn, port, ip, ip6 }: MonitorServer): Values => ({
-  ...{ status, cachegroup, 'host name': fqdn, port },
+  status,
+  cachegroup,
+  'host name': fqdn,
+  port,
   addresses: listText([ip, ip6].filter((address) => address !== '')),
 });
 

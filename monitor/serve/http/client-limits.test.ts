@@ -45,7 +45,7 @@ function watched() {
   const unread = new UnreadBodies(2 * BYTES);
   const disconnected: string[] = [];
   const hold = (client: string, body = Buffer.alloc(BYTES)) =>
-    unread.hold(body, { destroy: () => disconnected.push(client) as unknown as ServerResponse });
+    unread.reserve(body, { destroy: () => disconnected.push(client) as unknown as ServerResponse });
   return { hold, disconnected };
 }
 

@@ -78,7 +78,7 @@ export class UnreadBodies {
   }
 
   /** Returns a function to call when the response has ended, or null if the body is too small to count. */
-  hold(body: Buffer, response: Pick<ServerResponse, 'destroy'>): (() => void) | null {
+  reserve(body: Buffer, response: Pick<ServerResponse, 'destroy'>): (() => void) | null {
     if (body.length <= UNCOUNTED_BYTES) return null;
     const readers = this.#readers.get(body) ?? new Set();
     const isNew = readers.size === 0;

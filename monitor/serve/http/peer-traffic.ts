@@ -28,8 +28,7 @@ export class PeerTraffic {
       receivedBytes: 0,
       sentBytes: 0,
     }));
-    const counted = this.#counted.get(socket) ?? { read: 0, written: 0 };
-    this.#counted.set(socket, counted);
+    const counted = getOrCreate(this.#counted, socket, () => ({ read: 0, written: 0 }));
     traffic.requests++;
     traffic.receivedBytes += socket.bytesRead - counted.read;
     counted.read = socket.bytesRead;

@@ -125,7 +125,7 @@ export function send(
   };
   const finish = (bytes: Buffer): void => {
     if (response.destroyed || request.socket.destroyed) return;
-    const release = request.method === 'HEAD' ? null : unreadBodies.hold(bytes, response);
+    const release = request.method === 'HEAD' ? null : unreadBodies.reserve(bytes, response);
     if (release !== null) response.once('close', release);
     headers['Content-Length'] = bytes.length;
     response.writeHead(reply.status, headers);

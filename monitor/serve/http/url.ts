@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { getOrCreate } from '../../../common/maps.ts';
 
 /** Returns the path and query of a request. Proxies may put scheme and host before them (RFC 9112, 3.2.2). */
 export function parseTarget({ url = '/' }: Pick<IncomingMessage, 'url'>): string {
@@ -66,9 +67,7 @@ export function parseQuery(text: string): Query {
     const key = unescaped(equals < 0 ? pair : pair.slice(0, equals));
     const value = equals < 0 ? '' : unescaped(pair.slice(equals + 1));
     if (key === null || value === null) continue;
-    const values = query.get(key);
-    if (values === undefined) query.set(key, [value]);
-    else values.push(value);
+    getOrCreate(query, key, () => []).push(value);
   }
   return query;
 }

@@ -166,9 +166,13 @@ export class Rollouts {
   }
 }
 
-function withPods(manifest: KubeObject, replicas: number, templates: Templates): KubeObject {
+function withPods(
+  manifest: KubeObject,
+  replicas: number,
+  templates: Templates,
+): KubeObject & { spec: object } {
   const { volumeClaimTemplates: _, ...spec } = (manifest as Wire<V1StatefulSet>).spec ?? {};
-  return { ...manifest, ...{ spec: { ...spec, replicas, ...templates } } };
+  return { ...manifest, spec: { ...spec, replicas, ...templates } };
 }
 
 function reasonToReplace(pod: Stored<PodObject>, { effect }: Step, running: RunningPods): string {

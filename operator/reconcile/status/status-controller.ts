@@ -8,7 +8,7 @@ import type {
   TrafficMonitorGroup,
   TrafficMonitorGroupStatus,
 } from '../../api/v1alpha1/trafficmonitorgroup.ts';
-import { type CdnPlan, selectProblems } from '../../planning/cdn-plan.ts';
+import { type CdnPlan, earliest, selectProblems } from '../../planning/cdn-plan.ts';
 import { groupSelector } from '../../resources/names.ts';
 import type { CdnController, CdnView } from '../cdn-controller.ts';
 import { type KnownCondition, statusTime, updateConditions } from '../conditions.ts';
@@ -147,13 +147,14 @@ export class StatusController {
     });
     const progress = lastProgressTime === undefined ? {} : { lastProgressTime };
     await this.#writer.write(resource, { ...fields, ...progress, conditions }, signal);
-    return earliest([
+    const dueMs = earliest([
       ...members.map(({ requeueAfterMs }) => requeueAfterMs),
       applyingMs(facts, view, this.#context),
       findings.Reconciling.status === 'True' && findings.Stalled.status !== 'True'
         ? idleLimitMs(facts) - facts.idleMs
         : null,
     ]);
+    return dueMs && Math.ceil(dueMs);
   }
 
   #siteOf({ plan }: ResolvedGroup, { split }: CdnView, members: readonly MemberFacts[]): SiteFacts | null {
@@ -303,11 +304,6 @@ function applyingMs(
   const isBehind = members.some(({ live, appliedRevision }) => live && appliedRevision < revision);
   const leftMs = plan === null ? 0 : appliedByMs(plan) - nowMs();
   return isBehind && leftMs > 0 ? leftMs : null;
-}
-
-function earliest(times: readonly (number | null)[]): number | null {
-  const known = times.filter((time) => time !== null);
-  return known.length === 0 ? null : Math.ceil(Math.min(...known));
 }
 
 const selectorText = (labels: Readonly<Record<string, string>>): string =>
