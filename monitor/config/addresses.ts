@@ -1,13 +1,19 @@
 /** Parses the addresses in `traffic_monitor.cfg`. Each rule completes the message "must be …". */
 import { listenAddress } from '../../common/listen-address.ts';
 import { withoutCredentials } from '../../common/url-credentials.ts';
-import type { MonitorAddress, StatsdAddress } from './settings.ts';
+
+/** The address of another monitor, or of statsd. */
+export interface HostPort {
+  /** A name or an IP address, without brackets. */
+  readonly host: string;
+  readonly port: number;
+}
 
 export const MONITOR_RULE =
   'empty, or the address of a monitor, e.g. "tm-1.example.net", "localhost:8080" or "http://[::1]:8080"';
 
 /** Returns undefined for an invalid address. The default port is 80. */
-export function monitorAddress(text: string): MonitorAddress | undefined {
+export function monitorAddress(text: string): HostPort | undefined {
   const url = URL.parse(text.includes('://') ? text : `http://${text}`);
   const port = Number(url?.port || 80);
   if (url?.protocol !== 'http:' || port === 0) return undefined;
@@ -18,7 +24,7 @@ export const STATSD_RULE =
   '"host:port" or "[IPv6 address]:port" with a port from 1 to 65535, e.g. "127.0.0.1:8125"';
 
 /** Returns undefined for an invalid address. */
-export function statsdAddress(text: string): StatsdAddress | undefined {
+export function statsdAddress(text: string): HostPort | undefined {
   const address = listenAddress(text);
   if (address?.host === undefined || address.port === 0) return undefined;
   return Object.freeze({ host: address.host, port: address.port });

@@ -1,6 +1,9 @@
 import { isInteger } from '../../common/json/fields.ts';
 import { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
-import type { LogLocation } from './settings.ts';
+
+/** The destination of a log; `'null'` turns it off. */
+export type LogLocation =
+  { readonly to: 'stdout' | 'stderr' | 'null' } | { readonly to: 'file'; readonly path: string };
 
 /** The documentation of a key. The tables in docs/configuration.md and the JSON schemas are generated from it. */
 export interface KeyDoc {

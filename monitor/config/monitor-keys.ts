@@ -4,6 +4,7 @@ import { SHRINK_HOLD_MS } from '../../common/snapshot/guards/shrink-guard.ts';
 import { MAX_RESPONSE_BYTES } from '../../common/traffic-ops/response-body.ts';
 import { typedNames } from '../../common/typed-names.ts';
 import {
+  type HostPort,
   MONITOR_RULE,
   monitorAddress,
   STATSD_RULE,
@@ -23,7 +24,6 @@ import {
   signedInteger,
   string,
 } from './key-kinds.ts';
-import type { MonitorAddress, StatsdAddress } from './settings.ts';
 
 /** The config file in the Go monitor's package has this value, so it does not mean that a user chose it. */
 const GO_STATIC_DIR = '/opt/traffic_monitor/static';
@@ -85,7 +85,7 @@ export const MONITOR_KEYS = {
       '[For development](distributed.md#a-developers-monitor): poll only these caches or cachegroups (comma-separated).',
     isNew: true,
   }),
-  developer_monitor: parsedString<MonitorAddress | null>('', null, {
+  developer_monitor: parsedString<HostPort | null>('', null, {
     type: 'host:port',
     rule: MONITOR_RULE,
     as: (address) => (address === '' ? null : monitorAddress(address)),
@@ -225,7 +225,7 @@ export const MONITOR_KEYS = {
     meaning: 'Also poll all statistics.',
     inGo: 'refused with `distributed_polling`.',
   }),
-  statsd_address: parsedString<StatsdAddress | null>('', null, {
+  statsd_address: parsedString<HostPort | null>('', null, {
     type: 'host:port',
     rule: `empty (off), ${STATSD_RULE}`,
     as: (address) => (address === '' ? null : statsdAddress(address)),

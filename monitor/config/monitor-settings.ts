@@ -1,6 +1,17 @@
 import { MONITOR_KEYS } from './monitor-keys.ts';
 import { type Parsed, readKeys, SettingsError, type ValuesOf } from './read-keys.ts';
-import type { MonitorSettings, SiteSettings } from './settings.ts';
+
+/** The site that this monitor belongs to. See docs/sites.md. */
+export interface SiteSettings {
+  readonly name: string;
+  /** The address as written in the file, e.g. `:8443`. */
+  readonly listener: string;
+  readonly certFile: string;
+  readonly keyFile: string;
+  readonly caFile: string;
+  /** The time without news after which another site's caches are taken over; 0 disables this. */
+  readonly failoverMs: number;
+}
 
 /** With `--cdn`, backup files are off by default, and the info log is on so that it shows each edit. */
 export const KEYS_WITH_CDN_FLAG: typeof MONITOR_KEYS = {
@@ -62,30 +73,43 @@ const siteOf = (values: MonitorValues): SiteSettings | null =>
         failoverMs: values.site_failover_ms,
       };
 
-export const settingsOf = (values: MonitorValues): MonitorSettings => ({
+/** `traffic_monitor.cfg` with defaults applied. monitor-keys.ts describes each key. */
+export type MonitorSettings = Readonly<ReturnType<typeof settingsOf>>;
+
+export const settingsOf = (values: MonitorValues) => ({
+  /** The base of links in the web UI, without a trailing slash, or null for no links. */
   alertmanagerUrl: values.alertmanager_url,
   assignmentConfigMap: values.assignment_config_map,
   assignmentFile: values.assignment_file,
+  /** The number of polls over which bandwidth is averaged; 0 means the profile's `history.count`. */
   bandwidthHistoryPolls: values.bandwidth_history_polls,
+  /** Extra certificate authorities for caches, or null. */
   cachePollingCaFile: values.cache_polling_ca_file,
   cachePollingProtocol: values.cache_polling_protocol,
   crConfigBackupFile: values.crconfig_backup_file,
   tmConfigBackupFile: values.tmconfig_backup_file,
   crConfigHistoryCount: values.crconfig_history_count,
+  /** The only caches or cachegroups that a developer's monitor polls. Empty for a normal monitor. */
   developerCaches: values.developer_caches,
+  /** The monitor that a developer's monitor queries, or null for those in Traffic Ops. */
   developerMonitor: values.developer_monitor,
+  /** Also true if an assignment document, `site` or `developerCaches` is configured. */
   distributedPolling:
     values.distributed_polling ||
     hasAssignmentDocument(values) ||
     values.site !== null ||
     values.developer_caches.length > 0,
+  /** The time after which this monitor polls the caches of an unreachable group; 0 disables this. */
   groupFailoverMs: values.group_failover_ms,
+  /** A warning is logged if a cache's new group answers for this long without reporting the cache. */
   handoverTimeoutMs: values.handover_timeout_ms,
   statPolling: values.stat_polling,
   healthFlushIntervalMs: values.health_flush_interval_ms,
   statFlushIntervalMs: values.stat_flush_interval_ms,
   statBufferIntervalMs: values.stat_buffer_interval_ms,
+  /** The `Accept` header of polls. */
   httpPollingFormat: values.http_polling_format,
+  /** Applies only to peers; a cache has the timeout of its profile. */
   httpTimeoutMs: values.http_timeout_ms,
   logFormat: values.log_format,
   logs: Object.freeze({
@@ -99,27 +123,36 @@ export const settingsOf = (values: MonitorValues): MonitorSettings => ({
   maxEvents: values.max_events,
   monitorConfigPollingIntervalMs: values.monitor_config_polling_interval_ms,
   healthProtocol: values.health_protocol,
+  /** Zero or less disables the quorum check. */
   peerOptimisticQuorumMin: values.peer_optimistic_quorum_min,
+  /** The timeout for second opinions from other groups; 0 disables them. */
   secondOpinionMs: values.second_opinion_ms,
   serveReadTimeoutMs: values.serve_read_timeout_ms,
   serveWriteTimeoutMs: values.serve_write_timeout_ms,
   serviceAccountDir: values.service_account_dir,
+  /** Empty means the operating system's short hostname. */
   shortHostnameOverride: values.short_hostname_override,
   site: siteOf(values),
+  /** A directory with a compressed snapshot, used to start without Traffic Ops or backup files. */
   snapshotSeedDir: values.snapshot_seed_dir,
   snapshotShrinkHoldMs: values.snapshot_shrink_hold_ms,
+  /** Null means the built-in web UI. */
   staticFileDir: values.static_file_dir,
   trafficOpsDiskRetryMax: values.traffic_ops_disk_retry_max,
   trafficOpsMaxBytes: values.traffic_ops_max_bytes,
   trafficOpsMinRetryIntervalMs: values.traffic_ops_min_retry_interval_ms,
   trafficOpsMaxRetryIntervalMs: values.traffic_ops_max_retry_interval_ms,
+  /** Limits a cache's response, both compressed and uncompressed. */
   maxBodyBytes: values.max_body_bytes,
+  /** The time for which requests are still served after SIGTERM. */
   drainMs: values.drain_ms,
+  /** The operator considers this monitor dead if its Lease is not renewed for this long. */
   leaseDurationMs: values.lease_duration_ms,
   metricsPerCache: values.metrics_per_cache,
   statsdAddress: values.statsd_address,
   statsdIntervalMs: values.statsd_interval_ms,
   statsdMdmAccount: values.statsd_mdm_account,
   statsdMdmNamespace: values.statsd_mdm_namespace,
+  /** The Unix socket of Azure's metrics agent, or null if it is not used. */
   statsdMdmSocket: values.statsd_mdm_socket,
 });

@@ -1,7 +1,7 @@
 import { LISTEN_RULE, listenAddress } from '../../common/listen-address.ts';
+import type { ClientCertificate } from '../../common/traffic-ops/client-certificate.ts';
 import { boolean, parsedString, string } from './key-kinds.ts';
-import { type Parsed, readKeys, SettingsError } from './read-keys.ts';
-import type { OpsSettings } from './settings.ts';
+import { type Parsed, readKeys, SettingsError, type ValuesOf } from './read-keys.ts';
 
 /** Messages show paths, so PEM that was pasted in place of one, plain or in base64, is refused and not shown. */
 const pemPath = (meaning: string) =>
@@ -69,6 +69,14 @@ export const OPS_KEYS = {
   certFile: string('', { type: 'path', meaning: 'Certificate chain.' }),
   keyFile: string('', { type: 'path', meaning: 'Private key.' }),
 };
+
+/** `traffic_ops.cfg` with defaults applied. An unset string is empty, and `url` has no trailing slash. */
+export interface OpsSettings extends ValuesOf<typeof OPS_KEYS> {
+  /** The only authorities trusted for Traffic Ops (PEM). If absent, the process's default ones are used. */
+  readonly ca?: string;
+  /** The last good content of `clientCertFile` and `clientKeyFile`. */
+  readonly clientCertificate?: ClientCertificate;
+}
 
 /** The Go monitor prints this state with its settings, so it often gets copied into the file. */
 export const IGNORED: ReadonlySet<string> = new Set(['usingdummyto']);

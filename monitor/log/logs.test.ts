@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { until } from '../../common/testing/waiting.ts';
-import type { LogLocation } from '../config/settings.ts';
+import type { LogLocation } from '../config/key-kinds.ts';
 import { createLogs, type LogLocations, type LogsOptions, type MonitorLogs } from './logs.ts';
 
 const OFF: LogLocation = { to: 'null' };

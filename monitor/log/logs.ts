@@ -1,7 +1,8 @@
 import { closeSync, constants, openSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type Level, type Log, messageOf } from '../../common/log.ts';
-import type { LogFormat, LogLocation, LogName } from '../config/settings.ts';
+import type { LogLocation } from '../config/key-kinds.ts';
+import type { LogFormat, LogName } from '../config/settings.ts';
 import { LINE_FORMATS, type LineFormat } from './lines.ts';
 import { Sink } from './sink.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cdnName, monitorName, profileName } from '../../../common/ids.ts';
 import type { MonitorServer } from '../../../common/snapshot/monitoring.ts';
-import type { MonitorAddress } from '../../config/settings.ts';
+import type { HostPort } from '../../config/addresses.ts';
 import { cacheServer, monitoringConfig } from '../../testing/configs.ts';
 import { developerAssignment } from './developer.ts';
 
@@ -22,7 +22,7 @@ const MONITORS = [monitor('tm-1', 'ONLINE'), monitor('tm-2', 'OFFLINE'), monitor
 /** Returns the assignment of `laptop` in a CDN with edge-1 and edge-2 in paris and edge-3 in lyon. */
 function assign(
   developerCaches: readonly string[],
-  { monitors = MONITORS, developerMonitor = null as MonitorAddress | null } = {},
+  { monitors = MONITORS, developerMonitor = null as HostPort | null } = {},
 ) {
   const caches = [
     cacheServer('edge-1', { cachegroup: cachegroupName('paris') }),

@@ -2,7 +2,8 @@ import { createSocket, type Socket } from 'node:dgram';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { hostNames } from '../../../common/http/host-names.ts';
 import type { Log } from '../../../common/log.ts';
-import type { MonitorSettings, StatsdAddress } from '../../config/settings.ts';
+import type { HostPort } from '../../config/addresses.ts';
+import type { MonitorSettings } from '../../config/settings.ts';
 import type { CollectedMetric, MetricValue } from './text.ts';
 
 type StatsdSettings = Pick<MonitorSettings, 'statsdAddress' | 'statsdIntervalMs'>;
@@ -103,7 +104,7 @@ export class StatsdSender {
   }
 }
 
-function logOnce(log: Log, { host, port }: StatsdAddress): (error: Error) => void {
+function logOnce(log: Log, { host, port }: HostPort): (error: Error) => void {
   let isLogged = false;
   return (error) => {
     if (isLogged) return;
@@ -121,7 +122,7 @@ const DNS_TTL_MS = 120_000;
 
 /** Sends lines to statsd, many per packet. Errors go to `onError`; nothing is thrown or retried. */
 class StatsdSocket {
-  readonly #address: StatsdAddress;
+  readonly #address: HostPort;
   readonly #onError: (error: Error) => void;
   /** Null until the name has been resolved. */
   #target: { readonly socket: Socket; readonly ip: string } | null = null;
@@ -130,7 +131,7 @@ class StatsdSocket {
   #lines: string[] = [];
   #bytes = 0;
 
-  constructor(address: StatsdAddress, onError: (error: Error) => void) {
+  constructor(address: HostPort, onError: (error: Error) => void) {
     this.#address = address;
     this.#onError = onError;
   }
