@@ -1,6 +1,15 @@
 /** A parsed JSON object. Every key is an own property, including `__proto__`. */
 export type JsonObject = Readonly<Record<string, unknown>>;
 
+/** Parses JSON. Returns undefined if the text is missing or invalid. */
+export function tryParseJson(text: string | undefined): unknown {
+  try {
+    return text ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The ways in which the documents that `Fields` reads differ. */
 export interface FieldRules {
   /**

@@ -9,8 +9,6 @@ export class ApiError extends Error {
   readonly code: number;
   /** The Status reason, such as `NotFound` or `Expired`. Empty if the response was not a Status. */
   readonly reason: string;
-  /** Method and path. */
-  readonly request: string;
   /** The delay that the server requests, or null if it gives none. */
   readonly retryAfterMs: number | null;
 
@@ -26,7 +24,6 @@ export class ApiError extends Error {
     super([`${request}: ${code}`, reason, stableMessage].filter((part) => part !== '').join(' '));
     this.code = code;
     this.reason = reason;
-    this.request = request;
     this.retryAfterMs = retryAfterMs;
   }
 }
@@ -37,11 +34,9 @@ export class ApiError extends Error {
  */
 export class UnreachableError extends Error {
   override readonly name = 'UnreachableError';
-  readonly request: string;
 
   constructor(request: string, reason: string, cause?: unknown) {
     super(`${request}: ${reason}`, { cause });
-    this.request = request;
   }
 }
 
@@ -76,3 +71,9 @@ export const isDryRunUnsupported = (error: unknown): boolean =>
 export const isInvalid = (error: unknown): boolean => hasStatus(error, 422);
 /** The resource version or continue token is too old: list again. */
 export const isExpired = (error: unknown): boolean => hasStatus(error, 410);
+
+/** For `catch`: returns null if the object does not exist, and throws any other error. */
+export function nullIfNotFound(error: unknown): null {
+  if (isNotFound(error)) return null;
+  throw error;
+}

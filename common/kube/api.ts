@@ -117,7 +117,7 @@ export class KubeApi {
     options: WriteOptions & { readonly fieldManager?: string } = {},
   ): Promise<Stored<T>> {
     const path = withQuery(collectionPath(resource, object.metadata.namespace), applyQuery(options));
-    return decodeStored(resource, await this.#write('POST', path, jsonOf(resource, object), options));
+    return decodeStored(resource, await this.#call('POST', path, options, jsonOf(resource, object)));
   }
 
   /** If the metadata has a resource version, this fails when the object has changed since. */
@@ -127,7 +127,7 @@ export class KubeApi {
     options: WriteOptions & { readonly fieldManager?: string } = {},
   ): Promise<Stored<T>> {
     const path = withQuery(objectPath(resource, object.metadata, options.subresource), applyQuery(options));
-    return decodeStored(resource, await this.#write('PUT', path, jsonOf(resource, object), options));
+    return decodeStored(resource, await this.#call('PUT', path, options, jsonOf(resource, object)));
   }
 
   /** Server-side apply: creates the object, or takes over the given fields of it. */
@@ -139,7 +139,7 @@ export class KubeApi {
     const path = withQuery(objectPath(resource, object.metadata, options.subresource), applyQuery(options));
     // JSON is YAML.
     const body = { type: 'application/apply-patch+yaml', text: jsonOf(resource, object).text };
-    return decodeStored(resource, await this.#write('PATCH', path, body, options));
+    return decodeStored(resource, await this.#call('PATCH', path, options, body));
   }
 
   /** JSON merge patch: null removes a field, a list is replaced as a whole. */
@@ -151,7 +151,7 @@ export class KubeApi {
   ): Promise<Stored<T>> {
     const path = withQuery(objectPath(resource, at, options.subresource), applyQuery(options));
     const body = { type: 'application/merge-patch+json', text: JSON.stringify(patch) };
-    return decodeStored(resource, await this.#write('PATCH', path, body, options));
+    return decodeStored(resource, await this.#call('PATCH', path, options, body));
   }
 
   async delete(
@@ -163,10 +163,10 @@ export class KubeApi {
     const text = JSON.stringify({
       kind: 'DeleteOptions',
       apiVersion: 'v1',
-      ...(preconditions === undefined ? {} : { preconditions }),
-      ...(propagationPolicy === undefined ? {} : { propagationPolicy }),
+      preconditions,
+      propagationPolicy,
     });
-    await this.#write('DELETE', objectPath(resource, at), { type: 'application/json', text }, options);
+    await this.#call('DELETE', objectPath(resource, at), options, { type: 'application/json', text });
   }
 
   /** Evicts a pod, if its disruption budget allows it. A refusal is not retried: it can last for hours. */
@@ -182,7 +182,7 @@ export class KubeApi {
       ...(preconditions === undefined ? {} : { deleteOptions: { preconditions } }),
     });
     const body = { type: 'application/json', text };
-    await this.#write('POST', objectPath(pods, at, 'eviction'), body, { ...options, noRetry: true });
+    await this.#call('POST', objectPath(pods, at, 'eviction'), { ...options, noRetry: true }, body);
   }
 
   /** Streams changes. The caller has to read the stream to its end, or abort the signal. */
@@ -192,15 +192,6 @@ export class KubeApi {
   ): Promise<WatchStream<T>> {
     await this.#options.limit?.turn(options.signal);
     return openWatch(this.#options.transport, resource, options);
-  }
-
-  #write(
-    method: Method,
-    path: string,
-    body: { readonly type: string; readonly text: string },
-    options: CallOptions,
-  ): Promise<string> {
-    return this.#call(method, path, options, body);
   }
 
   async #call(

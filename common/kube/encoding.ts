@@ -1,4 +1,4 @@
-import { isJsonObject } from '../json/fields.ts';
+import { isJsonObject, tryParseJson } from '../json/fields.ts';
 import { ApiError, UnreadableError } from './api-error.ts';
 import type { KubeList, KubeObject, ResourceKind, Stored } from './objects.ts';
 
@@ -91,19 +91,14 @@ export function toApiError(
 }
 
 function statusOf(text: string, clean: (text: string) => string): { reason: string; message: string } {
-  try {
-    const status: unknown = JSON.parse(text);
-    if (isJsonObject(status)) {
-      const { reason, message } = status;
-      return {
-        reason: typeof reason === 'string' ? clean(reason) : '',
-        message: typeof message === 'string' ? clean(message) : '',
-      };
-    }
-  } catch {
-    // Proxies, and a server that is still starting, respond in plain text.
-  }
-  return { reason: '', message: clean(text).slice(0, 200).trim() };
+  const status = tryParseJson(text);
+  // Proxies, and a server that is still starting, respond in plain text.
+  if (!isJsonObject(status)) return { reason: '', message: clean(text).slice(0, 200).trim() };
+  const { reason, message } = status;
+  return {
+    reason: typeof reason === 'string' ? clean(reason) : '',
+    message: typeof message === 'string' ? clean(message) : '',
+  };
 }
 
 function jsonObject(what: string, text: string): Record<string, unknown> {

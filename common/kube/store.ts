@@ -15,16 +15,13 @@ export type Indexers<T extends KubeObject> = Readonly<
 /** The last known state of the objects of one kind, keyed by `namespace/name`. */
 export class Store<T extends KubeObject> {
   readonly #objects = new Map<string, Stored<T>>();
-  readonly #indexers: readonly (readonly [
-    name: string,
-    valuesOf: (object: Stored<T>) => readonly string[],
-  ])[];
+  readonly #indexers: Indexers<T>;
   /** Keyed by index name, then by index value. */
   readonly #indexes = new Map<string, Map<string, Set<string>>>();
 
   constructor(indexers: Indexers<T> = {}) {
-    this.#indexers = Object.entries(indexers);
-    for (const [name] of this.#indexers) this.#indexes.set(name, new Map());
+    this.#indexers = indexers;
+    for (const name of Object.keys(indexers)) this.#indexes.set(name, new Map());
   }
 
   get size(): number {
@@ -103,9 +100,8 @@ export class Store<T extends KubeObject> {
   }
 
   #indexEntriesOf(object: Stored<T>): (readonly [index: Map<string, Set<string>>, value: string])[] {
-    return this.#indexers.flatMap(([name, valuesOf]) => {
-      const index = this.#indexes.get(name);
-      return index === undefined ? [] : valuesOf(object).map((value) => [index, value] as const);
-    });
+    return [...this.#indexes].flatMap(([name, index]) =>
+      (this.#indexers[name]?.(object) ?? []).map((value) => [index, value] as const),
+    );
   }
 }

@@ -1,5 +1,6 @@
 import Type from 'typebox';
 import { Check, Decode } from 'typebox/value';
+import { tryParseJson } from '../../common/json/fields.ts';
 import { LISTEN_RULE, listenAddress, parseListenAddress } from '../../common/listen-address.ts';
 import { MAX_RESPONSE_BYTES } from '../../common/traffic-ops/response-body.ts';
 import { splitUrl } from '../../common/url-credentials.ts';
@@ -31,13 +32,7 @@ const seconds = (fallback: string, min: number, max: number) =>
 
 /** Checks only the outline of the JSON. The API server checks the details. */
 function json<Value>(fallback: string, description: string, outline: Type.TSchema) {
-  const isValid = (value: string): boolean => {
-    try {
-      return Check(outline, JSON.parse(value));
-    } catch {
-      return false;
-    }
-  };
+  const isValid = (value: string): boolean => Check(outline, tryParseJson(value));
   return Type.Decode(Type.Refine(text(fallback, description), isValid), (value): Value => JSON.parse(value));
 }
 

@@ -1,5 +1,5 @@
 import type { KubeApi } from '../../common/kube/api.ts';
-import { isAlreadyExists, isNotFound } from '../../common/kube/api-error.ts';
+import { isAlreadyExists, nullIfNotFound } from '../../common/kube/api-error.ts';
 import { microTime, type ObjectMeta, type ResourceKind } from '../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
 import { type Clock, systemClock } from '../../common/time.ts';
@@ -139,13 +139,8 @@ export class EventRecorder {
     const { signal } = this.#giveUp;
     const repeats = count > 1 ? { series: { count, lastObservedTime: microTime(lastMs) } } : {};
     if (series.writtenCount > 0) {
-      try {
-        await api.mergePatch(EVENTS, event.metadata, repeats, { signal });
-        return;
-      } catch (error) {
-        // The API server deletes events after an hour.
-        if (!isNotFound(error)) throw error;
-      }
+      // The API server deletes events after an hour.
+      if (await api.mergePatch(EVENTS, event.metadata, repeats, { signal }).catch(nullIfNotFound)) return;
     }
     try {
       await api.create(EVENTS, { ...event, ...repeats }, { signal });

@@ -1,5 +1,5 @@
 import type { CallOptions, KubeApi } from '../../common/kube/api.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../common/kube/api-error.ts';
+import { isAlreadyExists, isConflict, isNotFound, nullIfNotFound } from '../../common/kube/api-error.ts';
 import {
   type KubeObject,
   LEASES,
@@ -296,13 +296,8 @@ export async function serviceAccountOwner(
   { namespace, serviceAccount }: { readonly namespace: string; readonly serviceAccount: string | null },
 ): Promise<OwnerReference | null> {
   if (serviceAccount === null) return null;
-  try {
-    const at = { namespace, name: serviceAccount };
-    const { metadata } = await api.get(SERVICE_ACCOUNTS, at, { deadlineMs: DEADLINE_MS });
-    const { apiVersion, kind } = SERVICE_ACCOUNTS;
-    return { apiVersion, kind, name: metadata.name, uid: metadata.uid };
-  } catch (error) {
-    if (isNotFound(error)) return null;
-    throw error;
-  }
+  const at = { namespace, name: serviceAccount };
+  const found = await api.get(SERVICE_ACCOUNTS, at, { deadlineMs: DEADLINE_MS }).catch(nullIfNotFound);
+  const { apiVersion, kind } = SERVICE_ACCOUNTS;
+  return found && { apiVersion, kind, name: found.metadata.name, uid: found.metadata.uid };
 }

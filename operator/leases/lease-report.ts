@@ -1,5 +1,6 @@
 import type { Reach } from '../../common/assignment/reach.ts';
 import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
+import { tryParseJson } from '../../common/json/fields.ts';
 import type { Lease } from '../../common/kube/objects.ts';
 import { parseReach } from './reach-report.ts';
 import { parseSiteReport, type SiteReport } from './site-report.ts';
@@ -78,21 +79,13 @@ function parseRevision(text: string | undefined): number {
 }
 
 function parseCount(text: string | undefined): number {
-  try {
-    const { count } = JSON.parse(text ?? '{}') as { count?: unknown };
-    return typeof count === 'number' && Number.isSafeInteger(count) && count > 0 ? count : 0;
-  } catch {
-    return 0;
-  }
+  const { count } = (tryParseJson(text) ?? {}) as { count?: unknown };
+  return typeof count === 'number' && Number.isSafeInteger(count) && count > 0 ? count : 0;
 }
 
 function parseCachegroups(text: string | undefined): CachegroupName[] | null {
-  try {
-    const names: unknown = JSON.parse(text ?? 'null');
-    return Array.isArray(names) && names.every((name) => typeof name === 'string')
-      ? names.map(cachegroupName)
-      : null;
-  } catch {
-    return null;
-  }
+  const names = tryParseJson(text);
+  return Array.isArray(names) && names.every((name) => typeof name === 'string')
+    ? names.map(cachegroupName)
+    : null;
 }

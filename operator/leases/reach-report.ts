@@ -1,6 +1,7 @@
 import Type from 'typebox';
 import { Check } from 'typebox/value';
 import type { Reach } from '../../common/assignment/reach.ts';
+import { tryParseJson } from '../../common/json/fields.ts';
 
 const orNull = <Schema extends Type.TSchema>(schema: Schema) => Type.Union([schema, Type.Null()]);
 
@@ -29,11 +30,6 @@ const schema = Type.Object({
 
 /** Reads the annotation of a Lease. Returns null if it is missing or invalid, or if an earlier holder left it behind. */
 export function parseReach(text: string | undefined, holder: string | undefined): Reach | null {
-  let value: unknown;
-  try {
-    value = JSON.parse(text || 'null');
-  } catch {
-    return null;
-  }
+  const value = tryParseJson(text);
   return Check(schema, value) && value.holder === holder ? value : null;
 }

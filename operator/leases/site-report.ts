@@ -1,5 +1,6 @@
 import Type from 'typebox';
 import { Check } from 'typebox/value';
+import { tryParseJson } from '../../common/json/fields.ts';
 import { disagreeingSites, type SiteState, type SiteStatus } from '../../common/sites/site-status.ts';
 
 /** The parts of a monitor's `SiteStatus` that the operator uses. */
@@ -45,12 +46,7 @@ export const SITE_STATES = ['reachable', 'certificate', 'unreachable', 'unknown'
 
 /** Reads the annotation of a Lease. Returns null if it is missing, empty or invalid. */
 export function parseSiteReport(text: string | undefined): SiteReport | null {
-  let status: SiteStatus;
-  try {
-    status = JSON.parse(text || 'null');
-  } catch {
-    return null;
-  }
+  const status = tryParseJson(text) as SiteStatus;
   if (!Check(schema, status as unknown)) return null;
   const disagreeing = new Set(disagreeingSites(status));
   const expiresMs = Date.parse(status.certificate.expires);

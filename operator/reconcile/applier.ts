@@ -1,5 +1,5 @@
 import type { KubeApi, Named } from '../../common/kube/api.ts';
-import { isDryRunUnsupported, isInvalid, isNotFound } from '../../common/kube/api-error.ts';
+import { isDryRunUnsupported, isInvalid, isNotFound, nullIfNotFound } from '../../common/kube/api-error.ts';
 import {
   CONFIG_MAPS,
   type KubeObject,
@@ -114,12 +114,10 @@ export class Applier {
     signal: AbortSignal,
   ): Promise<void> {
     const { name, namespace = '', uid } = object.metadata;
-    try {
-      await this.#options.api.delete(kind, { name, namespace }, { preconditions: { uid }, signal });
-    } catch (error) {
-      // It is gone already, and the watch will report that.
-      if (!isNotFound(error)) throw error;
-    }
+    // If it is gone already, the watch will report that.
+    await this.#options.api
+      .delete(kind, { name, namespace }, { preconditions: { uid }, signal })
+      .catch(nullIfNotFound);
     this.#options.onApplied(kind.kind);
   }
 
@@ -130,12 +128,8 @@ export class Applier {
     signal: AbortSignal,
   ): Promise<void> {
     const { name, namespace = '' } = desired.metadata;
-    try {
-      const found = await this.#options.api.get(kind, { name, namespace }, { signal });
-      refuseForeign(idOf(desired), found, desired);
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    const found = await this.#options.api.get(kind, { name, namespace }, { signal }).catch(nullIfNotFound);
+    if (found !== null) refuseForeign(idOf(desired), found, desired);
   }
 
   async #write(
@@ -297,10 +291,6 @@ async function exists(
   uid: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  try {
-    return (await api.get(kind, at, { signal })).metadata.uid === uid;
-  } catch (error) {
-    if (isNotFound(error)) return false;
-    throw error;
-  }
+  const found = await api.get(kind, at, { signal }).catch(nullIfNotFound);
+  return found !== null && found.metadata.uid === uid;
 }

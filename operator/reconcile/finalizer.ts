@@ -1,5 +1,5 @@
 import type { KubeApi } from '../../common/kube/api.ts';
-import { isConflict, isNotFound } from '../../common/kube/api-error.ts';
+import { isConflict, nullIfNotFound } from '../../common/kube/api-error.ts';
 import type { KubeObject, ResourceKind, Stored } from '../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
@@ -24,11 +24,7 @@ export async function unsetFinalizer(
   signal: AbortSignal,
 ): Promise<void> {
   const rest = (group.metadata.finalizers ?? []).filter((one) => one !== FINALIZER);
-  try {
-    await writeFinalizers(api, group, rest, signal);
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await writeFinalizers(api, group, rest, signal).catch(nullIfNotFound);
 }
 
 /** Replaces the whole list, so it fails with a conflict if the group has changed in the meantime. */

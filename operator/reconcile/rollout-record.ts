@@ -2,6 +2,7 @@
 import type { V1ConfigMap, V1StatefulSetSpec } from '@kubernetes/client-node';
 import Type from 'typebox';
 import { Check } from 'typebox/value';
+import { tryParseJson } from '../../common/json/fields.ts';
 import type { ConfigMap } from '../../common/kube/objects.ts';
 import type { Wire } from '../api/wire.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
@@ -51,10 +52,6 @@ export function readRolloutRecord(map: ConfigMap | undefined): RolloutRecord | u
 }
 
 function decode(text: string): RolloutRecord | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return Check(outline, value) ? (value as RolloutRecord) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(text);
+  return Check(outline, value) ? (value as RolloutRecord) : undefined;
 }

@@ -1,4 +1,5 @@
 import type { V1StatefulSet } from '@kubernetes/client-node';
+import { tryParseJson } from '../../common/json/fields.ts';
 import { isForbidden } from '../../common/kube/api-error.ts';
 import {
   CONFIG_MAPS,
@@ -129,11 +130,7 @@ function configMapOf(
 
 /** Returns null if the text is missing or damaged. */
 function parsed<Value>(text: string | undefined): Value | null {
-  try {
-    return JSON.parse(text ?? 'null') as Value | null;
-  } catch {
-    return null;
-  }
+  return (tryParseJson(text) ?? null) as Value | null;
 }
 
 /**

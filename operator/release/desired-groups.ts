@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../common/json/fields.ts';
+import { isJsonObject, tryParseJson } from '../../common/json/fields.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { RELEASE_LABEL } from '../resources/names.ts';
 
@@ -14,12 +14,8 @@ export interface DesiredGroup {
  * @throws {Error} that says where the text is not a list of names with specs
  */
 export function decodeGroups(text: string): DesiredGroup[] {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw new Error('the list of groups is not valid JSON');
-  }
+  const value = tryParseJson(text);
+  if (value === undefined) throw new Error('the list of groups is not valid JSON');
   if (!Array.isArray(value)) throw new Error('the list of groups is not a JSON array');
   return value.map((entry: unknown, index) => {
     const { name, spec } = (entry ?? {}) as Partial<DesiredGroup>;

@@ -1,5 +1,11 @@
 import type { KubeApi } from '../../common/kube/api.ts';
-import { ApiError, isConflict, isDryRunUnsupported, isNotFound } from '../../common/kube/api-error.ts';
+import {
+  ApiError,
+  isConflict,
+  isDryRunUnsupported,
+  isNotFound,
+  nullIfNotFound,
+} from '../../common/kube/api-error.ts';
 import type { Stored } from '../../common/kube/objects.ts';
 import { messageOf } from '../../common/log.ts';
 import type { Clock } from '../../common/time.ts';
@@ -101,11 +107,7 @@ export class ReleaseGroups {
     }
     // With the uid, a group that the operator has just deleted is not created again.
     const retirement = { uid, annotations: { [RETIRED_ANNOTATION]: 'true' } };
-    try {
-      await this.#write({ name, spec }, false, retirement);
-    } catch (error) {
-      if (!isConflict(error) && !isNotFound(error)) throw error;
-    }
+    await ignoringGone(this.#write({ name, spec }, false, retirement));
     log(`group ${name} retired: the operator deletes it when its successors are ready`);
   }
 
@@ -188,12 +190,7 @@ export class ReleaseGroups {
   /** Returns null if the API server does not know the kind. */
   async #list(): Promise<readonly Group[] | null> {
     const { api, namespace } = this.#options;
-    try {
-      return (await api.list(GROUPS, { namespace })).items;
-    } catch (error) {
-      if (isNotFound(error)) return null;
-      throw error;
-    }
+    return (await api.list(GROUPS, { namespace }).catch(nullIfNotFound))?.items ?? null;
   }
 
   /** Returns the only groups that the release may change or delete. Anyone can set the label, but the CDN is immutable. */
@@ -345,7 +342,7 @@ const isLeaving = ({ deletionTimestamp }: Group['metadata']): boolean => deletio
 
 const namesOf = (groups: readonly Group[]): string => groups.map(({ metadata }) => metadata.name).join(', ');
 
-async function ignoringGone(action: Promise<void>): Promise<void> {
+async function ignoringGone(action: Promise<unknown>): Promise<void> {
   try {
     await action;
   } catch (error) {

@@ -164,9 +164,8 @@ export class SnapshotIntake {
   }
 
   #guardConditions(nowMs: number): GuardConditions {
-    const { shrinkHoldMs: holdBackMs } = this.#options;
     return {
-      holdBackMs,
+      holdBackMs: this.#options.shrinkHoldMs,
       intervalMs: this.intervalMs,
       nowMs,
       pollingProtocol: this.#pollingProtocol,
