@@ -1,3 +1,5 @@
+import { getOrCreate } from './maps.ts';
+
 /** A logger. A message states what failed, on which object, what is kept and what to do. */
 export interface Log {
   error(message: string): void;
@@ -13,12 +15,13 @@ const BREAKS = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
+/** Writes each UTF-16 unit as `\uXXXX`, as JSON does. */
+export const unicodeEscaped = (text: string): string =>
+  text.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
 /** Escapes control characters as in JSON, so that no message can forge a log line. */
 export const oneLine = (text: string): string =>
-  text.replace(
-    BREAKS,
-    (found) => SHORT_ESCAPES[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+  text.replace(BREAKS, (found) => SHORT_ESCAPES[found] ?? unicodeEscaped(found));
 
 /**
  * Formats a JSON line of the operator or the monitor: `time`, `level`, the given fields, `message`.
@@ -46,9 +49,8 @@ export class LogThrottle {
   }
 
   /** Returns true if this failure should be logged now, and records the time if so. */
-  shouldLog(topic: string, cause: string, now: number): boolean {
-    const causes = this.#loggedAt.get(topic) ?? new Map<string, number>();
-    this.#loggedAt.set(topic, causes);
+  admit(topic: string, cause: string, now: number): boolean {
+    const causes = getOrCreate(this.#loggedAt, topic, () => new Map<string, number>());
     const last = causes.get(cause);
     // A time in the future means that the clock was set back.
     if (last !== undefined && last <= now && now - last < this.#quietMs) return false;
@@ -76,3 +78,7 @@ export function messageOf(error: unknown): string {
 export function stackOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
+
+/** Returns the code of a Node.js error, such as `ENOENT`, or an empty string. */
+export const codeOf = (error: unknown): string =>
+  error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';

@@ -1,6 +1,6 @@
-import type { MonitorParameters } from '../snapshot/parameters.ts';
-
 /** Delays between logins and between polls. These functions are pure: the random number is an argument. */
+
+import { backoffDelay } from '../backoff.ts';
 
 /** The login delay if the configured limits are invalid, as in the Go monitor. */
 const INVALID_LIMITS_DELAY_MS = 30_000;
@@ -41,9 +41,8 @@ export function retryAfterMs(header: string | undefined, nowMs: number): number 
  */
 export function loginDelayMs(attempt: number, minMs: number, maxMs: number, random: number): number {
   if (!(minMs > 0) || !(maxMs > minMs)) return INVALID_LIMITS_DELAY_MS;
-  const base = minMs * 2 ** attempt;
-  const delay = base >= maxMs ? maxMs : Math.min(maxMs, base + random * (base - minMs));
-  return Math.min(delay, MAX_TIMER_MS);
+  const base = backoffDelay(minMs, maxMs, attempt);
+  return Math.min(base + random * (base - minMs), maxMs, MAX_TIMER_MS);
 }
 
 /** Returns true if a `tm.polling.interval` value is usable. */
@@ -51,11 +50,10 @@ export const isInterval = (given: unknown): given is number =>
   typeof given === 'number' && given >= MIN_INTERVAL_MS && given <= MAX_INTERVAL_MS;
 
 /**
- * Returns the time between the starts of two Traffic Ops polls: 0.97 times `tm.polling.interval`, or times
- * the fallback if that is missing or invalid.
+ * Returns the time between the starts of two Traffic Ops polls: 0.97 times the given `tm.polling.interval`, or
+ * times the fallback if that is missing or invalid.
  */
-export function pollIntervalMs(parameters: MonitorParameters | undefined, fallbackMs: number): number {
-  const given = parameters?.get('tm.polling.interval');
+export function pollIntervalMs(given: unknown, fallbackMs: number): number {
   const interval = (isInterval(given) ? Math.trunc(given) : fallbackMs) * INTERVAL_FACTOR;
   return Math.min(MAX_TIMER_MS, Math.max(MIN_POLL_MS, interval));
 }

@@ -1,4 +1,3 @@
-import type { CrConfigStats } from '../snapshot/monitoring.ts';
 import { TOO_LARGE_PAUSE_MS } from './backoff.ts';
 
 export type TrafficOpsErrorKind =
@@ -6,6 +5,8 @@ export type TrafficOpsErrorKind =
   | 'config'
   /** No complete response: connection refused or reset, DNS failure, untrusted certificate, or timeout. */
   | 'network'
+  /** The server refused the client certificate in the TLS handshake, or requires one. */
+  | 'certificate'
   /** The response exceeds the size limit. */
   | 'too-large'
   /** The response has an error status. */
@@ -55,9 +56,8 @@ export const retryAfterOf = (error: unknown): number =>
 /** Returns true if Traffic Ops or its proxy refuses the password, the client certificate or the session. */
 export function refusesCredentials(error: unknown): error is TrafficOpsError {
   if (!(error instanceof TrafficOpsError)) return false;
-  const { kind, status, message } = error;
-  if (kind === 'network') return message.includes('TLS alert "');
-  return status === 401 || (kind === 'login' && (status === 400 || status === 403));
+  const { kind, status } = error;
+  return kind === 'certificate' || status === 401 || (kind === 'login' && (status === 400 || status === 403));
 }
 
 /** Returns true if Traffic Ops responded, even if the response is unusable. */
@@ -68,15 +68,3 @@ export function hasResponded(error: unknown): boolean {
 /** Returns the minimum time between a failed poll and the next one, or 0 if the usual interval applies. */
 export const pauseAfter = (error: unknown): number =>
   error instanceof TrafficOpsError && error.kind === 'too-large' ? TOO_LARGE_PAUSE_MS : retryAfterOf(error);
-
-/** Traffic Ops answered, but with a snapshot that must not replace the one in force. */
-export class SnapshotRejected extends Error {
-  readonly stats: CrConfigStats;
-  readonly remoteAddress: string;
-
-  constructor(problem: string, stats: CrConfigStats, remoteAddress: string) {
-    super(problem);
-    this.stats = stats;
-    this.remoteAddress = remoteAddress;
-  }
-}

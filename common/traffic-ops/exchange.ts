@@ -7,12 +7,11 @@ import axios, { type AxiosResponse } from 'axios';
 import { requestProblem } from '../http/connections.ts';
 import { hostNames } from '../http/host-names.ts';
 import { trustContext } from '../http/trust.ts';
+import { codeOf } from '../log.ts';
 import { withoutCredentials } from '../url-credentials.ts';
 import { type ClientCertificate, refusalReason } from './client-certificate.ts';
 import { TrafficOpsError } from './errors.ts';
 import { decodeBody, MAX_RESPONSE_BYTES, ResponseTooLarge, receive } from './response-body.ts';
-
-export { withoutCredentials } from '../url-credentials.ts';
 
 /** An HTTP response with any status. */
 export interface HttpResponse {
@@ -40,7 +39,7 @@ export interface Request {
 }
 
 /** Node.js error codes for a certificate from an untrusted authority. */
-const UNKNOWN_AUTHORITY: ReadonlySet<string | undefined> = new Set([
+const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
   'UNABLE_TO_GET_ISSUER_CERT',
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
@@ -111,7 +110,7 @@ export class HttpExchange {
     this.#agent?.destroy();
   }
 
-  /** @throws TrafficOpsError of kind `network`, `too-large` or `aborted`; a status is never an error here */
+  /** @throws TrafficOpsError of kind `network`, `certificate`, `too-large` or `aborted`; a status is never an error here */
   async send(request: Request): Promise<HttpResponse> {
     const startMs = performance.now();
     if (startMs - this.#connectedMs > MAX_CONNECTION_AGE_MS) {
@@ -189,7 +188,7 @@ export class HttpExchange {
     if (alert !== undefined) {
       const { clientCertificate } = this.#options;
       const why = clientCertificate ? refusalReason(clientCertificate, true, Date.now()) : NEEDS_CERTIFICATE;
-      return new TrafficOpsError('network', `${what}: TLS alert "${alert}"; ${why}`);
+      return new TrafficOpsError('certificate', `${what}: TLS alert "${alert}"; ${why}`);
     }
     const remedy = UNKNOWN_AUTHORITY.has(codeOf(error)) ? `; ${TRUST_AUTHORITY}` : '';
     return new TrafficOpsError('network', `${what}: ${timeout}${reason}${remedy}`);
@@ -258,9 +257,4 @@ function isStaleConnection(error: unknown): boolean {
     error.response === undefined &&
     /^(ECONNRESET|EPIPE)$/.test(error.code ?? '')
   );
-}
-
-function codeOf(error: unknown): string | undefined {
-  if (typeof error !== 'object' || error === null || !('code' in error)) return undefined;
-  return typeof error.code === 'string' ? error.code : undefined;
 }

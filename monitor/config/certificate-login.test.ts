@@ -14,8 +14,8 @@ import { TrafficOpsClient } from '../../common/traffic-ops/client.ts';
 import { portOf } from '../../sim/listening.ts';
 import { SimulatedTrafficOps, type TrafficOpsTls } from '../../sim/traffic-ops.ts';
 import { buildWorld } from '../../sim/world.ts';
-import { buildFeedOptions } from '../snapshots.ts';
 import { CredentialFiles, readClientCertificate } from './credential-files.ts';
+import { buildFeedOptions } from './feed-settings.ts';
 import { parseMonitorSettings } from './monitor-settings.ts';
 import { readOpsSettings } from './read-settings.ts';
 import type { OpsSettings } from './settings.ts';
@@ -222,9 +222,9 @@ function follow(t: TestContext, initial: OpsSettings) {
     ops = changed;
     feed.reconfigure(options());
   };
-  const files = new CredentialFiles({ inUse: () => ops, onChange, log, checkIntervalMs: 20 });
+  const files = new CredentialFiles({ inUse: () => ops, onChange, log });
   feed.start();
-  files.start();
+  files.start(20);
   t.after(() => {
     files.stop();
     return feed.stop();

@@ -36,7 +36,7 @@ export class AnswerQueue {
   add(result: PollResult, handle: Handler): Promise<number> {
     const bytes = result.outcome.kind === 'answer' ? result.outcome.body.length : 0;
     const queued = new QueuedAnswer(result);
-    if (!this.#budget.hold(queued, bytes)) queued.evict();
+    if (!this.#budget.reserve(queued, bytes)) queued.evict();
     const slicer = bytes > HUGE_BYTES ? this.#huge : this.#usual;
     return slicer.run(this.#read(queued, handle), queued).then(() => queued.cpuMs);
   }
@@ -48,7 +48,7 @@ export class AnswerQueue {
     let step = parsing.next();
     for (; step.done !== true && queued.cpuMs <= MAX_PARSE_CPU_MS; step = parsing.next()) yield;
     const reason = `${TOO_LARGE}: parsing it takes more than ${MAX_PARSE_CPU_MS} ms of CPU time`;
-    yield* handle(step.value ?? { kind: 'error', reason }, result);
+    yield* handle(step.value ?? { kind: 'error', reason, isTooLarge: true }, result);
     if (result.outcome.kind === 'answer') free(result.outcome.body);
   }
 }

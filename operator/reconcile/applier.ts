@@ -1,5 +1,5 @@
 import type { KubeApi, Named } from '../../common/kube/api.ts';
-import { isDryRunUnsupported, isInvalid, isNotFound } from '../../common/kube/api-error.ts';
+import { isDryRunUnsupported, isInvalid, isNotFound, nullIfNotFound } from '../../common/kube/api-error.ts';
 import {
   CONFIG_MAPS,
   type KubeObject,
@@ -9,6 +9,7 @@ import {
 } from '../../common/kube/objects.ts';
 import type { Store } from '../../common/kube/store.ts';
 import { messageOf } from '../../common/log.ts';
+import { getOrCreate } from '../../common/maps.ts';
 import { controllerOf, findAppliedKind } from '../kube/kinds.ts';
 import { isApplied } from '../resources/applied.ts';
 import { FIELD_MANAGER, shortHash } from '../resources/names.ts';
@@ -90,8 +91,7 @@ export class Applier {
   #compare(manifest: KubeObject): Comparison {
     const kind = findAppliedKind(manifest);
     const labelled = withLabels(manifest, this.#options.labels ?? {});
-    const hash = this.#hashes.get(manifest) ?? shortHash(labelled);
-    this.#hashes.set(manifest, hash);
+    const hash = getOrCreate(this.#hashes, manifest, () => shortHash(labelled));
     const desired = withHash(labelled, hash);
     const id = idOf(desired);
     const live = this.#options.storeOf(kind.kind).get(keyOf(desired));
@@ -114,12 +114,10 @@ export class Applier {
     signal: AbortSignal,
   ): Promise<void> {
     const { name, namespace = '', uid } = object.metadata;
-    try {
-      await this.#options.api.delete(kind, { name, namespace }, { preconditions: { uid }, signal });
-    } catch (error) {
-      // It is gone already, and the watch will report that.
-      if (!isNotFound(error)) throw error;
-    }
+    // If it is gone already, the watch will report that.
+    await this.#options.api
+      .delete(kind, { name, namespace }, { preconditions: { uid }, signal })
+      .catch(nullIfNotFound);
     this.#options.onApplied(kind.kind);
   }
 
@@ -130,12 +128,8 @@ export class Applier {
     signal: AbortSignal,
   ): Promise<void> {
     const { name, namespace = '' } = desired.metadata;
-    try {
-      const found = await this.#options.api.get(kind, { name, namespace }, { signal });
-      refuseForeign(idOf(desired), found, desired);
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    const found = await this.#options.api.get(kind, { name, namespace }, { signal }).catch(nullIfNotFound);
+    if (found !== null) refuseForeign(idOf(desired), found, desired);
   }
 
   async #write(
@@ -297,10 +291,6 @@ async function exists(
   uid: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  try {
-    return (await api.get(kind, at, { signal })).metadata.uid === uid;
-  } catch (error) {
-    if (isNotFound(error)) return false;
-    throw error;
-  }
+  const found = await api.get(kind, at, { signal }).catch(nullIfNotFound);
+  return found !== null && found.metadata.uid === uid;
 }

@@ -3,6 +3,7 @@ import { gunzipSync, gzip } from 'node:zlib';
 import type { CdnName } from '../../common/ids.ts';
 import type { ConfigMap } from '../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import { checkReplacement } from '../../common/pem.ts';
 import { type BackupDocuments, decodeBackup } from '../../common/snapshot/feed/backup-files.ts';
 import {
   TrafficOpsFeed,
@@ -13,11 +14,28 @@ import { LastingProblem } from '../../common/snapshot/feed/feed-state.ts';
 import { pieceNames, SEED_FILES } from '../../common/snapshot/feed/snapshot-seed.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import { type Clock, monotonicClock } from '../../common/time.ts';
-import { certificateSummary, checkReplacement } from '../../common/traffic-ops/client-certificate.ts';
+import { certificateSummary, validityProblem } from '../../common/traffic-ops/client-certificate.ts';
 import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import { withoutCredentials } from '../../common/url-credentials.ts';
-import type { TrafficOpsFacts } from './status/group-conditions.ts';
+
+export interface TrafficOpsFacts {
+  /** True if a CDN file replaces Traffic Ops. `url` then names its ConfigMap, and so does `problem`. */
+  readonly isFile?: boolean;
+  /** True if that ConfigMap or its key does not exist. */
+  readonly isMissing?: boolean;
+  readonly url: string;
+  /** Null until this operator's first attempt has ended. */
+  readonly reachable: boolean | null;
+  /** Null if no snapshot was ever accepted. */
+  readonly acceptedAt: string | null;
+  /** The problem with Traffic Ops or with its last snapshot, or null. */
+  readonly problem: string | null;
+  /** The operator's own access problem, as monitors report theirs: `TrafficOpsStatus.lastingProblem`. */
+  readonly lastingProblem: string | null;
+  /** The newest snapshot lacks many caches. That may be a mistake, so it is held back for a while. */
+  readonly isHeldBack: boolean;
+}
 
 const gzipAsync = promisify(gzip);
 
@@ -176,7 +194,7 @@ export class SnapshotKeeper {
     try {
       const connection = await this.#options.connect(signal);
       const [inUse, wanted] = [this.#connection?.clientCertificate, connection.clientCertificate];
-      checkReplacement(inUse, wanted, Date.now());
+      checkReplacement(inUse, wanted, validityProblem);
       if (wanted !== undefined && wanted.cert !== inUse?.cert)
         this.#options.log.info(`loaded ${certificateSummary(wanted)}`);
       this.#connectProblem = null;
@@ -199,7 +217,7 @@ export class SnapshotKeeper {
   #renewalFailed(reason: string): void {
     const problem = `cannot reload the client certificate: ${reason}; the last good one stays in use`;
     this.#renewalProblem.observe(problem, this.#clock.now());
-    if (this.#throttle.shouldLog('renewal', problem, this.#clock.now())) this.#options.log.error(problem);
+    if (this.#throttle.admit('renewal', problem, this.#clock.now())) this.#options.log.error(problem);
   }
 
   #feedOptions(connection: Connection): TrafficOpsFeedOptions {

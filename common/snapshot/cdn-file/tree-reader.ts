@@ -1,10 +1,11 @@
 /** Reads the mappings of a CDN file, and collects every problem with its line. Keys ignore letter case. */
+
+import { someNames, truncated } from '../../message-text.ts';
 import { closestName } from '../../spelling.ts';
 import { UNDECODABLE } from '../../text-encoding.ts';
 import { withoutCredentialsInText } from '../../url-credentials.ts';
-import { CdnFileError } from './cdn-file.ts';
 import { isName, type Key, type Keys, NAME_RULE, type Value } from './keys.ts';
-import type { Entry, YamlNode } from './yaml-tree.ts';
+import { type Entry, YamlError, type YamlNode } from './yaml-tree.ts';
 
 /** Reading stops at this many problems. */
 const MAX_PROBLEMS = 10;
@@ -21,22 +22,21 @@ export interface Fields {
 
 /** Quotes a text of the file for a message. It may be a URL in the wrong place. */
 export function quoted(text: string): string {
-  const shown = withoutCredentialsInText(text);
-  return JSON.stringify(shown.length > 80 ? `${shown.slice(0, 80)}…` : shown);
+  return JSON.stringify(truncated(withoutCredentialsInText(text), 80));
 }
 
 export class TreeReader {
-  readonly #problems: { readonly line: number; readonly cause: string }[] = [];
+  readonly #problems: YamlError[] = [];
 
-  /** @throws CdnFileError once there are many problems */
+  /** @throws AggregateError of `YamlError`s once there are many problems */
   refuse(line: number, cause: string): void {
-    if (this.#problems.push({ line, cause }) >= MAX_PROBLEMS) this.finish();
+    if (this.#problems.push(new YamlError(line, cause)) >= MAX_PROBLEMS) this.finish();
   }
 
-  /** @throws CdnFileError if there was any problem */
+  /** @throws AggregateError of `YamlError`s if there was any problem */
   finish(): void {
     const sorted = this.#problems.toSorted((a, b) => a.line - b.line);
-    if (sorted.length > 0) throw new CdnFileError(sorted.map(({ line, cause }) => `line ${line}: ${cause}`));
+    if (sorted.length > 0) throw new AggregateError(sorted);
   }
 
   /**
@@ -131,7 +131,7 @@ function unknownKey(typed: string, owner: string, known: readonly string[]): str
     rest.length > 0
       ? 'put a colon and a space between key and value'
       : meant === null
-        ? `its keys are ${known.slice(0, 12).join(', ')}${known.length > 12 ? ', …' : ''}`
+        ? `its keys are ${someNames(known, 12, ', …')}`
         : `did you mean ${meant}?`;
   return `${owner} has the unknown key ${quoted(start)}: ${advice}`;
 }

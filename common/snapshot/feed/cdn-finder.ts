@@ -15,7 +15,7 @@ export interface CdnFinderOptions {
   readonly configuredCdn: CdnName | undefined;
   readonly monitorName: string;
   /** The time for which Traffic Ops must keep reporting a different CDN before the monitor switches to it. */
-  readonly holdMs: number;
+  readonly holdBackMs: number;
   readonly now: () => number;
 }
 
@@ -37,8 +37,8 @@ export class CdnFinder {
     this.#options = options;
   }
 
-  /** Returns the CDN whose documents to fetch. @throws Error if none is known */
-  async find(signal: AbortSignal): Promise<CdnName> {
+  /** Looks the CDN up if that is due, and returns the one whose documents to fetch. @throws Error if none is known */
+  async refresh(signal: AbortSignal): Promise<CdnName> {
     const { state, configuredCdn, monitorName, now } = this.#options;
     const known = state.cdn(configuredCdn);
     // An absolute value, because the system clock may be set back.
@@ -64,7 +64,7 @@ export class CdnFinder {
     const { client, state, monitorName, configuredCdn } = this.#options;
     const answer = await client().findOwnCdn(monitorName, signal, configuredCdn);
     const inForce = state.accepted?.snapshot.cdn;
-    const isHeldBack = inForce !== undefined && inForce !== answer.cdn && !this.#isRepeated(answer.cdn);
+    const isHeldBack = inForce !== undefined && inForce !== answer.cdn && !this.#countRepeat(answer.cdn);
     if (inForce === answer.cdn) this.#other = null;
     state.confirmedCdn = isHeldBack ? inForce : answer.cdn;
     const text = JSON.stringify([answer, isHeldBack]);
@@ -74,23 +74,23 @@ export class CdnFinder {
   }
 
   /**
-   * Returns true once Traffic Ops has reported this CDN for long enough. A brief mistake must not replace a
-   * good snapshot.
+   * Counts an answer, and returns true once Traffic Ops has reported this CDN for long enough. A brief mistake
+   * must not replace a good snapshot.
    */
-  #isRepeated(cdn: CdnName): boolean {
+  #countRepeat(cdn: CdnName): boolean {
     const repeats = this.#other?.cdn === cdn ? this.#other.repeats + 1 : 0;
     this.#other = { cdn, repeats };
-    return repeats * LOOKUP_INTERVAL_MS >= this.#options.holdMs;
+    return repeats * LOOKUP_INTERVAL_MS >= this.#options.holdBackMs;
   }
 
   /** @param kept the CDN that stays in force for now, or null if the reported one is used */
   #warn({ cdn, matches }: OwnCdn, kept: CdnName | null): void {
-    const { report, configuredCdn, monitorName, holdMs } = this.#options;
+    const { report, configuredCdn, monitorName, holdBackMs } = this.#options;
     if (kept !== null) {
       report.warnOnce(
         'cdn',
         `in Traffic Ops ${monitorName} is now in CDN ${cdn}`,
-        `CDN ${kept} stays in force; the monitor changes to CDN ${cdn} if Traffic Ops repeats this for ${Math.ceil(holdMs / LOOKUP_INTERVAL_MS)} min`,
+        `CDN ${kept} stays in force; the monitor changes to CDN ${cdn} if Traffic Ops repeats this for ${Math.ceil(holdBackMs / LOOKUP_INTERVAL_MS)} min`,
       );
       return;
     }

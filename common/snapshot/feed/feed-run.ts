@@ -1,3 +1,4 @@
+import { backoffDelay } from '../../backoff.ts';
 import { messageOf } from '../../log.ts';
 import { type Clock, systemClock, systemTimers } from '../../time.ts';
 import { loginDelayMs, mayUseDisk } from '../../traffic-ops/backoff.ts';
@@ -8,13 +9,13 @@ import {
   pauseAfter,
   refusesCredentials,
   retryAfterOf,
-  SnapshotRejected,
   TrafficOpsError,
 } from '../../traffic-ops/errors.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { DecodeOnce } from './decode-once.ts';
 import { configuredCdnOf, type TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
+import { SnapshotRejected } from './feed-setbacks.ts';
 import type { FeedState } from './feed-state.ts';
 import { loadCrConfig, loadMonitoring } from './load-documents.ts';
 import { type Fetched, SnapshotIntake } from './snapshot-intake.ts';
@@ -65,7 +66,7 @@ export class FeedRun {
       report: this.#report,
       configuredCdn: configuredCdnOf(options),
       monitorName,
-      holdMs: options.shrinkHoldMs,
+      holdBackMs: options.shrinkHoldMs,
       now,
     });
   }
@@ -162,8 +163,9 @@ export class FeedRun {
     } catch (error) {
       if (this.#signal.aborted) return undefined;
       this.#refusals = refusesCredentials(error) && !this.#isSessionExpired(error) ? this.#refusals + 1 : 0;
-      const backoffMs = Math.min(this.#intervalMs * (2 ** this.#refusals - 1), this.#options.retry.maxMs);
-      this.#pauseMs = Math.max(pauseAfter(error), backoffMs);
+      // The pause is 0, 1, 3, 7 intervals and so on.
+      const backoffMs = backoffDelay(this.#intervalMs, Infinity, this.#refusals) - this.#intervalMs;
+      this.#pauseMs = Math.max(pauseAfter(error), Math.min(backoffMs, this.#options.retry.maxMs));
       this.#state.reachable = hasResponded(error);
       this.#state.lastError = messageOf(error);
       this.#state.recordFailure(error, this.#clock.now());
@@ -185,7 +187,7 @@ export class FeedRun {
   async #fetch(): Promise<Fetched> {
     const signal = this.#signal;
     const client = this.#state.client ?? this.#client;
-    const cdn = await this.#cdnFinder.find(signal);
+    const cdn = await this.#cdnFinder.refresh(signal);
     const kept = this.#state.accepted;
     const fetchMonitoring = (): Promise<Fetched['monitoring']> =>
       client.fetchMonitoring(

@@ -1,13 +1,13 @@
 import type { CdnName } from '../../ids.ts';
 import { messageOf } from '../../log.ts';
 import type { TrafficOpsClient } from '../../traffic-ops/client.ts';
-import { SnapshotRejected, TrafficOpsError } from '../../traffic-ops/errors.ts';
+import { TrafficOpsError } from '../../traffic-ops/errors.ts';
 import type { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { dateMsOf, type PreviousCrConfig } from '../cr-config.ts';
 import { PollTrials } from '../guards/poll-trials.ts';
 import { ShrinkGuard } from '../guards/shrink-guard.ts';
 import type { CrConfigStats, Snapshot } from '../monitoring.ts';
-import { type FeedEvent, type RejectedSnapshot, Setbacks } from './feed-setbacks.ts';
+import { type FeedEvent, type RejectedSnapshot, Setbacks, SnapshotRejected } from './feed-setbacks.ts';
 
 /** The address that the Go monitor records in the history when it continues with its own copy. */
 export const OWN_COPY = '127.0.0.1';
@@ -108,9 +108,9 @@ export class FeedState {
 
   /** Call when a readable snapshot must not replace the one in force. */
   recordRejection(problem: string, stats: CrConfigStats, monitoring: GzippedDocument, nowMs: number): void {
-    const { hold } = this.shrinkGuard;
-    const { reason = problem, untilMs = null } = hold ?? {};
-    const kind = hold === null ? 'refused' : 'held';
+    const { heldBack } = this.shrinkGuard;
+    const { reason = problem, untilMs = null } = heldBack ?? {};
+    const kind = heldBack === null ? 'refused' : 'held';
     this.setbacks.reject({ kind, dateMs: dateMsOf(stats), reason, untilMs }, monitoring, nowMs);
   }
 
@@ -118,7 +118,7 @@ export class FeedState {
   withdrawRejection(nowMs: number): void {
     this.lastError = null;
     this.reachable = true;
-    this.shrinkGuard.clearLost();
+    this.shrinkGuard.clearHeldBack();
     this.setbacks.accept(null, null, nowMs);
   }
 
@@ -146,7 +146,7 @@ export class FeedState {
       trafficOpsReachable: this.reachable,
       acceptedAt: this.accepted?.acceptedAt ?? null,
       remoteAddress: this.remoteAddress,
-      heldBackCaches: this.shrinkGuard.lost,
+      heldBackCaches: this.shrinkGuard.heldBack?.lost ?? 0,
       ...(this.isFileMissing && { isFileMissing: true }),
       ...(rejected && { rejected, isRejecting }),
     };

@@ -1,6 +1,7 @@
 /** `traffic-monitor --check`: the steps of a start, without a listener and without writing. See docs/check.md. */
 import { monitorName } from '../../../common/ids.ts';
 import { messageOf } from '../../../common/log.ts';
+import { plural } from '../../../common/message-text.ts';
 import { pollingProblem } from '../../../common/snapshot/cache-probes.ts';
 import { needsCrConfigServices } from '../../../common/snapshot/cr-config-services.ts';
 import { loadCrConfigServices } from '../../../common/snapshot/feed/load-documents.ts';
@@ -11,7 +12,6 @@ import type { Environment } from '../../config/read-settings.ts';
 import { cdnFileName, type Settings, shortHostname } from '../../config/settings.ts';
 import { type AssignmentState, MissingAssignmentError } from '../../fleet/plans/group-plan.ts';
 import type { Plan } from '../../fleet/plans/plan.ts';
-import { plural } from '../../pipeline/cache-plan.ts';
 import { familiesOfHost } from '../../pipeline/host-families.ts';
 import { parameterWarnings } from '../../pipeline/parameter-warnings.ts';
 import { planMonitoring } from '../../plan.ts';
@@ -151,8 +151,12 @@ async function checkPlan(
     );
   try {
     const plan = planMonitoring({
-      ...{ snapshot, crConfigServices, assignment, hostFamilies: familiesOfHost() },
-      ...{ settings: settings.monitor, self: monitorName(shortHostname(settings)) },
+      snapshot,
+      crConfigServices,
+      assignment,
+      hostFamilies: familiesOfHost(),
+      settings: settings.monitor,
+      self: monitorName(shortHostname(settings)),
     });
     report.warnByProfile([...plan.warnings, ...quorumWarnings(plan)]);
     for (const line of protectionLines(plan.caches.health.monitoredCaches, snapshot.source === 'file'))

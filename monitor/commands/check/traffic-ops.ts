@@ -10,8 +10,8 @@ import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { TrafficOpsClient } from '../../../common/traffic-ops/client.ts';
 import { refusesCredentials, TrafficOpsError } from '../../../common/traffic-ops/errors.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
+import { buildFeedOptions } from '../../config/feed-settings.ts';
 import type { Settings } from '../../config/settings.ts';
-import { buildFeedOptions } from '../../snapshots.ts';
 import type { Failure, Report } from './report.ts';
 
 /** Covers all requests together. Each of them also has the monitor's usual timeout. */
@@ -61,10 +61,10 @@ async function fetchDocuments(
     report,
     configuredCdn: configuredCdn === '' ? undefined : cdnName(configuredCdn),
     monitorName,
-    holdMs: 0,
+    holdBackMs: 0,
     now: Date.now,
   });
-  const cdn = await finder.find(signal);
+  const cdn = await finder.refresh(signal);
   const { value: monitoring } = await client.fetchMonitoring(cdn, loadMonitoring, signal);
   const { value: crConfig } = await client.fetchSnapshot(cdn, loadCrConfig, signal);
   const problem = crConfigProblem(crConfig.stats, undefined, Date.now());

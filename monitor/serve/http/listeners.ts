@@ -4,7 +4,9 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { answerHalfClosed } from '../../../common/http/half-open.ts';
-import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import { codeOf, type Log, messageOf } from '../../../common/log.ts';
+import { checkReplacement } from '../../../common/pem.ts';
+import { FileWatcher } from '../../config/file-watcher.ts';
 import type { Settings } from '../../config/settings.ts';
 import { admit, limitClients } from './client-limits.ts';
 import { Port } from './port.ts';
@@ -46,7 +48,7 @@ export class Listeners {
     const expiry = expiryProblem(certificate);
     const isInUse = certificate !== null && this.#certificate?.cert.equals(certificate.cert) === true;
     if (expiry !== null && before.plain !== null && !isInUse) throw new Error(expiry);
-    checkReplacement(this.#certificate, certificate);
+    checkReplacement(this.#certificate, certificate, validityProblem);
     const secure = certificate === null ? null : await this.#openSecure(ops.httpsListener, certificate);
     try {
       this.#plain = await this.#openPlain(ops.httpListener);
@@ -76,7 +78,7 @@ export class Listeners {
     const certificate = await readCertificate(current.certFile, current.keyFile);
     // A SIGHUP may have replaced it in the meantime.
     if (this.#certificate !== current || isSameCertificate(certificate, current)) return false;
-    checkReplacement(current, certificate);
+    checkReplacement(current, certificate, validityProblem);
     this.#secure?.server.setSecureContext(certificate);
     this.#certificate = certificate;
     return true;
@@ -139,7 +141,7 @@ export async function readCertificate(certFile: string, keyFile: string): Promis
     createSecureContext({ cert, key });
     return { certFile, keyFile, cert, key };
   } catch (error) {
-    const isForbidden = error instanceof Error && 'code' in error && error.code === 'EACCES';
+    const isForbidden = codeOf(error) === 'EACCES';
     const advice = isForbidden
       ? 'the user who runs the monitor must be able to read both'
       : 'both must be PEM files that belong together';
@@ -156,17 +158,10 @@ function expiryProblem(certificate: Certificate | null): string | null {
   return `certFile "${certificate.certFile}" expired on ${end.toISOString()}, so HTTPS clients refuse it; replace it`;
 }
 
-function startProblem(certificate: Certificate): string | null {
+function validityProblem(certificate: Certificate): string | null {
   const start = new X509Certificate(certificate.cert).validFromDate;
-  if (start.getTime() <= Date.now()) return null;
+  if (start.getTime() <= Date.now()) return expiryProblem(certificate);
   return `certFile "${certificate.certFile}" is not valid before ${start.toISOString()}; check the clocks of this machine and of the CA`;
-}
-
-/** @throws Error if a valid certificate would be replaced by one that has expired or is not valid yet */
-function checkReplacement(inUse: Certificate | null, next: Certificate | null): void {
-  if (inUse === null || next === null || (expiryProblem(inUse) ?? startProblem(inUse)) !== null) return;
-  const problem = expiryProblem(next) ?? startProblem(next);
-  if (problem !== null) throw new Error(problem);
 }
 
 const isSameCertificate = (a: Certificate, b: Certificate): boolean =>
@@ -179,38 +174,19 @@ function setReadTimeouts(server: Server | SecureServer, limitMs: number): void {
   server.keepAliveTimeout = limitMs;
 }
 
-const CERTIFICATE_CHECK_INTERVAL_MS = 10_000;
+const RENEWAL_INTERVAL_MS = 10_000;
 
 /** Checks regularly for a renewed HTTPS certificate, and switches to it. */
-export class CertificateWatch {
-  readonly #listeners: Pick<Listeners, 'renewCertificate'>;
-  readonly #log: Log;
-  readonly #logThrottle = new LogThrottle();
-  readonly #timer: NodeJS.Timeout;
-
-  constructor(
-    listeners: Pick<Listeners, 'renewCertificate'>,
-    log: Log,
-    intervalMs = CERTIFICATE_CHECK_INTERVAL_MS,
-  ) {
-    this.#listeners = listeners;
-    this.#log = log;
-    this.#timer = setInterval(() => void this.#check(), intervalMs);
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-  }
-
-  async #check(): Promise<void> {
-    try {
-      if (await this.#listeners.renewCertificate()) this.#log.info('HTTPS uses the renewed certificate');
-      this.#logThrottle.reset('certificate');
-    } catch (error) {
-      const reason = messageOf(error);
-      if (this.#logThrottle.shouldLog('certificate', reason, performance.now()))
-        this.#log.error(`the renewed certificate cannot be used, the old one stays in use: ${reason}`);
-    }
+export class CertificateWatch extends FileWatcher {
+  constructor(listeners: Pick<Listeners, 'renewCertificate'>, log: Log, intervalMs = RENEWAL_INTERVAL_MS) {
+    super({
+      reload: async () => {
+        if (await listeners.renewCertificate()) log.info('HTTPS uses the renewed certificate');
+      },
+      onProblem: (reason) =>
+        log.error(`the renewed certificate cannot be used, the old one stays in use: ${reason}`),
+    });
+    this.start(intervalMs);
   }
 }
 

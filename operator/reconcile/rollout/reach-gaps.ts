@@ -2,6 +2,7 @@
 
 import { type CacheReach, reachKey } from '../../../common/assignment/reach.ts';
 import type { GroupName } from '../../../common/ids.ts';
+import { plural } from '../../../common/message-text.ts';
 import type { Stall } from '../../api/v1alpha1/trafficmonitorgroup.ts';
 import type { LeaseReport } from '../../leases/lease-report.ts';
 import { parseMemberName } from '../../resources/names.ts';
@@ -65,8 +66,14 @@ export class ReachGaps {
     this.#wasLasting = wasLasting;
   }
 
-  /** Returns the first gap, a lasting one if there is any, or null. Call it regularly. */
-  find(monitors: readonly NewMonitor[], old: readonly OldMonitor[], nowMs: number): Gap | null {
+  /** The first gap, a lasting one if there is any, or null. */
+  get first(): Gap | null {
+    const all = [...this.#gaps.values()];
+    return all.find(({ isLasting }) => isLasting) ?? all[0] ?? null;
+  }
+
+  /** Call it regularly. */
+  update(monitors: readonly NewMonitor[], old: readonly OldMonitor[], nowMs: number): void {
     const before = this.#gaps;
     const gaps = new Map<string, KnownGap>();
     for (const monitor of monitors) {
@@ -96,8 +103,6 @@ export class ReachGaps {
     }
     this.#gaps = gaps;
     this.#wasLasting = false;
-    const all = [...gaps.values()];
-    return all.find(({ isLasting }) => isLasting) ?? all[0] ?? null;
   }
 }
 
@@ -147,8 +152,7 @@ function cacheFailures(caches: CacheReach): Failure[] {
     const lost: readonly string[] = [...(unreachable ?? []), ...(reach?.caches.missedCachegroups ?? [])];
     return missedCachegroups.some((cachegroup) => !lost.includes(cachegroup));
   };
-  const count = missed || unanswered;
-  const text = `cannot poll ${count} cache${count === 1 ? '' : 's'}${example === '' ? '' : ` (${example})`}`;
+  const text = `cannot poll ${plural(missed || unanswered, 'cache')}${example === '' ? '' : ` (${example})`}`;
   return [{ subject: 'caches', size: unanswered, text, isReachedBy }];
 }
 
