@@ -56,8 +56,11 @@ const NOT_PROVOKED: readonly RegExp[] = [
 ];
 
 const PROTECTION = {
-  ...{ 'health.min.available.percent': 90, 'health.fall': 1, 'health.rise': 1 },
-  ...{ 'health.hold.max.ms': 300_000, 'health.errors.max.percent': 50 },
+  'health.min.available.percent': 90,
+  'health.fall': 1,
+  'health.rise': 1,
+  'health.hold.max.ms': 300_000,
+  'health.errors.max.percent': 50,
 };
 
 /**
@@ -67,7 +70,9 @@ const PROTECTION = {
 async function startMonitors(t: TestContext) {
   const cdn = await SimulatedCdn.start({
     world: {
-      ...{ edges: 12, cachegroups: 2, deliveryServices: 4 },
+      edges: 12,
+      cachegroups: 2,
+      deliveryServices: 4,
       intervals: { health: 500, stat: 500, peers: 500, trafficOps: 500 },
       profile: {
         connectionTimeoutMs: 30_000,
@@ -91,8 +96,12 @@ async function startMonitors(t: TestContext) {
   // Statistics have an ETag only while they are cached.
   legacy.write({ ops: { cdnName: cdn.world.cdn }, monitor: { ...common, stat_flush_interval_ms: 600_000 } });
   const monitors = [legacy, far.folder].map(({ port }, at) => ({
-    ...{ name: monitorName(`tm-0${at + 1}`), fqdn: '127.0.0.1', ip: '127.0.0.1', port },
-    ...{ cachegroup: cachegroupName('london'), status: 'ONLINE' },
+    name: monitorName(`tm-0${at + 1}`),
+    fqdn: '127.0.0.1',
+    ip: '127.0.0.1',
+    port,
+    cachegroup: cachegroupName('london'),
+    status: 'ONLINE',
   }));
   await cdn.relay({ monitors });
   fleet.list(sites);

@@ -16,7 +16,10 @@ export class ResponseChecker {
   readonly unseen = new Set<string>();
   readonly #document: OpenApiDocument;
   readonly #ajv = new Ajv2020({
-    ...{ strictTuples: false, allowUnionTypes: true, inlineRefs: false, code: { optimize: false } },
+    strictTuples: false,
+    allowUnionTypes: true,
+    inlineRefs: false,
+    code: { optimize: false },
     formats: { int64: true, double: true, 'date-time': /^\d{4}-\d\d-\d\dT[\d:.]+Z$/ },
   });
   readonly #validators = new Map<Schema, ValidateFunction>();

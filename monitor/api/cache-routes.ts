@@ -1,5 +1,4 @@
 /** The web UI's routes about caches. */
-import type { cacheTableFields } from '../serve/web-ui/caches.ts';
 import { BUSY, json, query, queryList, type RouteDescription, required, textError } from './operation.ts';
 import {
   about,
@@ -12,8 +11,9 @@ import {
   object,
   oneOf,
   row,
-  type Schema,
   string,
+  type TypeOf,
+  type TypesOf,
   timeMs,
 } from './shapes.ts';
 import {
@@ -29,7 +29,7 @@ import {
   since,
 } from './shared-schemas.ts';
 
-const STATES = ['available', 'down', 'unknown'];
+const STATES = ['available', 'down', 'unknown'] as const;
 
 const keptBy = nullable(oneOf(['cachegroup', 'cdn'], 'The minimum that keeps the cache available, if any.'));
 const holdReason = oneOf(['overload', 'errors']);
@@ -40,8 +40,8 @@ const errorShares = {
   ),
 };
 
-/** In the order of `cacheTableFields`. */
-const columns: Readonly<Record<(typeof cacheTableFields)[number], Schema>> = {
+/** Their positions are public: add new ones only at the end. */
+const columns = {
   name: string(),
   cachegroup: integer('An index into `cachegroups`.'),
   type: string(),
@@ -73,6 +73,8 @@ const columns: Readonly<Record<(typeof cacheTableFields)[number], Schema>> = {
     ),
   ),
 };
+
+export const cacheTableFields = Object.keys(columns) as readonly (keyof CacheRow)[];
 
 const cacheTable = object(
   {
@@ -242,3 +244,13 @@ export const cacheRoutes: readonly RouteDescription[] = [
     unavailable: [BUSY],
   },
 ];
+
+export type CacheRow = TypesOf<typeof columns>;
+export type PollerSource = TypesOf<typeof poller>;
+export type CachePoint = TypeOf<typeof trend>['points'][number];
+export type CacheTableDocument = TypeOf<typeof cacheTable>;
+export type CacheIndexDocument = TypeOf<typeof cacheIndex>;
+export type CacheDetail = TypeOf<typeof cacheDetail>;
+export type CacheHistory = TypeOf<typeof cacheHistory>;
+export type Availability = TypeOf<typeof availability>;
+export type Protection = TypeOf<typeof protection>;

@@ -1,7 +1,9 @@
 /** The OpenAPI description of the monitor. e2e/schemas/openapi.itest.ts checks real responses against it. */
+
 import { cacheRoutes } from './cache-routes.ts';
 import { goRoutes } from './go-routes.ts';
 import { monitorRoutes } from './monitor-routes.ts';
+import { observationsRoute } from './observations-route.ts';
 import { operationOf } from './operation.ts';
 import { operationsRoutes } from './operations-routes.ts';
 import { routerRoutes } from './router-routes.ts';
@@ -38,7 +40,7 @@ const areas = [
   {
     name: 'Between monitors',
     description: 'What monitors ask each other. They answer before the monitor is ready.',
-    routes: [...monitorRoutes, snapshotStateRoute, ...transferRoutes],
+    routes: [observationsRoute, ...monitorRoutes, snapshotStateRoute, ...transferRoutes],
   },
 ];
 

@@ -12,12 +12,12 @@ import {
   nullable,
   number,
   object,
-  type Schema,
+  type Shape,
   string,
 } from './shapes.ts';
 import { comparator, event, serverStatus } from './shared-schemas.ts';
 
-const integerText = (description: string): Schema => ({ ...string(description), pattern: '^-?\\d+$' });
+const integerText = (description: string): Shape => ({ ...string(description), pattern: '^-?\\d+$' });
 
 const processStats = object({
   'Max Memory (MB)': integerText('Resident memory.'),

@@ -51,6 +51,7 @@ export interface Operation {
 export const NOT_READY =
   'The monitor is not ready: some caches have no verdict yet, or it is cut off from the caches.';
 export const NO_QUORUM = 'Fewer peers than `peer_optimistic_quorum_min` are available.';
+export const NO_PLAN = 'The monitor has no snapshot or no assignment yet.';
 export const BUSY = 'The monitor is answering too many requests.';
 
 export const json = (schema: Schema): Content => ({ 'application/json': { schema } });
@@ -65,13 +66,15 @@ export const lines = (line: Schema): Content => ({
 
 export const textError = (description: string): Response => ({ description, content: text() });
 
+export const NOT_DISTRIBUTED = textError('The monitor is in legacy mode.');
+
 /** See `badRequest` in monitor/serve/http/reply.ts. */
 export const goError = (description: string): Response => ({
   description: `${description} As in the Go monitor, the body is plain text despite its content type.`,
   content: text('application/json'),
 });
 
-export const query = (name: string, description: string, schema = string()): Parameter => ({
+export const query = (name: string, description: string, schema: Schema = string()): Parameter => ({
   name,
   in: 'query',
   description,
@@ -92,7 +95,7 @@ export const flag = (name: string, description: string): Parameter => ({
   allowEmptyValue: true,
 });
 
-export const inPath = (name: string, description: string, schema = string()): Parameter => ({
+export const inPath = (name: string, description: string, schema: Schema = string()): Parameter => ({
   name,
   in: 'path',
   required: true,

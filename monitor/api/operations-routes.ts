@@ -15,6 +15,7 @@ import {
   object,
   oneOf,
   string,
+  type TypeOf,
   timeMs,
 } from './shapes.ts';
 import { since } from './shared-schemas.ts';
@@ -171,3 +172,9 @@ export const operationsRoutes: readonly RouteDescription[] = [
     unavailable: [BUSY],
   },
 ];
+
+export type GroupMember = TypeOf<typeof member>;
+export type MonitorGroup = TypeOf<typeof group>;
+export type OtherSite = TypeOf<typeof otherSite>;
+export type Site = TypeOf<typeof site>;
+export type MonitorGroups = TypeOf<typeof monitorGroups>;

@@ -1,22 +1,39 @@
 /** Schemas that several routes share. */
 import {
   about,
+  atMost,
   boolean,
   either,
   integer,
   list,
   named,
+  natural,
   nullable,
   number,
   object,
   oneOf,
-  row,
-  type Schema,
+  onlyOneOf,
+  type Shape,
   string,
+  type TypeOf,
   timeMs,
+  tuple,
 } from './shapes.ts';
 
-export const family = oneOf(['ipv4', 'ipv6']);
+/** Limits each list in the details of a cache. */
+export const MAX_ITEMS = 1000;
+
+/** The counters that caches report per delivery service, in storage order. */
+export const counters = [
+  'out_bytes',
+  'status_2xx',
+  'status_3xx',
+  'status_4xx',
+  'status_5xx',
+  'in_bytes',
+] as const;
+
+export const family = onlyOneOf(['ipv4', 'ipv6']);
 export const comparator = oneOf(
   ['=', '>', '<', '>=', '<='],
   'The healthy relation of the value to the limit.',
@@ -41,16 +58,17 @@ export const since = named(
 );
 
 /** A count, with only the first few items. */
-export const firstOf = (item: Schema, description: string): Schema =>
+export const firstOf = <T>(item: Shape<T>, description: string) =>
   about(object({ count: integer(), first: list(item, 'The first few.') }), description);
 
+/** It has a time instead of an age, so passing it on never prolongs it. */
 export const stay = named(
   'Stay',
-  row({
-    cachegroup: string('Empty for the minimum of the whole CDN.'),
-    percent: number(),
-    untilMs: timeMs('The end'),
-  }),
+  tuple([
+    { cachegroup: string('Empty for the minimum of the whole CDN.') },
+    { percent: number() },
+    { untilMs: timeMs('The end') },
+  ]),
   'A minimum of available caches that stays in force because it was missed repeatedly.',
 );
 
@@ -97,7 +115,7 @@ const pollerState = named(
     error: nullable(string('Null unless the last poll failed.')),
     spanMs: number('The time between the last two polls.'),
     goodDurationMs: number('The duration of the last successful poll.'),
-    goodPolls: integer('The number of successful polls.'),
+    goodPolls: natural('The number of successful polls.'),
   }),
   'The health polls or the statistics polls of one cache.',
 );
@@ -108,7 +126,7 @@ const limit = named(
     kind: oneOf(['threshold', 'maxBandwidth', 'errors']),
     name: string('By `kind`: the statistic, the interface, or `health.errors.max.percent`.'),
     comparator,
-    limit: either(number(), oneOf(['inf', '-inf'])),
+    limit: either(number(), onlyOneOf(['inf', '-inf'])),
     value: nullable(number('The last value, or null if there is none.')),
     margin: nullable(
       number('The distance to the limit, negative beyond it. Null without a value or a finite limit.'),
@@ -132,7 +150,10 @@ const networkInterface = named(
     kbps: nullable(number('Outgoing traffic. Null if unknown.')),
     speedKbps: nullable(number('Null if unknown.')),
     maxBandwidthKbps: nullable(number('The limit in Traffic Ops, or null if there is none.')),
-    addresses: list(object({ address: string(), isService: boolean('True for a service address.') })),
+    addresses: atMost(
+      MAX_ITEMS,
+      list(object({ address: string(), isService: boolean('True for a service address.') })),
+    ),
   }),
 );
 
@@ -142,8 +163,8 @@ export const measured = {
   health: pollerState,
   stat: pollerState,
   familyFailures: object({ ipv4: nullable(familyFailure), ipv6: nullable(familyFailure) }),
-  limits: list(limit),
-  interfaces: list(networkInterface),
+  limits: atMost(MAX_ITEMS, list(limit)),
+  interfaces: atMost(MAX_ITEMS, list(networkInterface)),
 };
 
 export const monitorVerdict = named(
@@ -158,6 +179,9 @@ export const monitorVerdict = named(
   "One monitor's verdict on a cache. The flags are null if it has none.",
 );
 
+/** The number of polls kept per cache. */
+export const RECENT_POLLS = 60;
+
 export const recentPolls = list(
   named(
     'Poll',
@@ -170,7 +194,7 @@ export const recentPolls = list(
       durationMs: number('At most 16,383.'),
     }),
   ),
-  'The last 60 health polls, oldest first.',
+  `The last ${RECENT_POLLS} health polls, oldest first.`,
 );
 
 export const cdnPointFields = {
@@ -193,3 +217,11 @@ export const availabilityFields = {
   ),
   unknownMs: number('The time in which no running monitor had a verdict. It may have been down.'),
 };
+
+export type Since = TypeOf<typeof since>;
+export type Stay = TypeOf<typeof stay>;
+export type MonitorEvent = TypeOf<typeof event>;
+export type PollerDetail = TypeOf<typeof pollerState>;
+export type HistoryPoll = TypeOf<typeof recentPolls>[number];
+export type Limit = TypeOf<typeof limit>;
+export type MonitorVerdict = TypeOf<typeof monitorVerdict>;

@@ -20,8 +20,8 @@ import {
   number,
   object,
   oneOf,
-  type Schema,
   string,
+  type TypeOf,
 } from './shapes.ts';
 import { echo } from './shared-schemas.ts';
 
@@ -108,7 +108,10 @@ function cacheRoutes(name: keyof typeof statisticsOfCache, title: string): reado
     string(),
     'Only if another monitor failed to send the statistics of its caches: the error, by monitor or group.',
   );
-  const document = object({ ...echo, caches: map(statisticsOfCache[name], 'By host name.') }, { incomplete });
+  const document = object(
+    { ...echo, caches: map<unknown>(statisticsOfCache[name], 'By host name.') },
+    { incomplete },
+  );
   const route: RouteDescription = {
     ...filtered,
     path: `/publish/${name}`,
@@ -164,7 +167,7 @@ const peerVerdict = named(
   }),
 );
 
-const peerStates: Schema = named(
+const peerStates = named(
   'PeerStates',
   object({
     ...echo,
@@ -199,3 +202,6 @@ export const statisticsRoutes: readonly RouteDescription[] = [
   ...peerRoutes('PeerStates', 'Verdicts of peers', 'peer'),
   ...peerRoutes('DistributedPeerStates', 'Verdicts of other groups', 'group'),
 ];
+
+export type Opinion = TypeOf<typeof peerVerdict>;
+export type PeerStates = Pick<TypeOf<typeof peerStates>, 'peers'>;

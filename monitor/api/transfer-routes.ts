@@ -1,5 +1,4 @@
 /** The routes from which monitors get each other's statistics and history, line by line. */
-import { counters } from '../stats/delivery-service-lookup.ts';
 import {
   BUSY,
   flag,
@@ -15,21 +14,22 @@ import {
   about,
   boolean,
   either,
-  type Fields,
   integer,
   list,
   map,
+  NULL,
   named,
   nullable,
   number,
   object,
   oneOf,
   row,
-  type Schema,
+  type Shape,
+  type Shapes,
   string,
   timeMs,
 } from './shapes.ts';
-import { cdnPointFields } from './shared-schemas.ts';
+import { cdnPointFields, counters } from './shared-schemas.ts';
 import { cacheFilters, statisticsOfCache } from './statistics-routes.ts';
 import { changeKind, period, subject } from './web-ui-routes.ts';
 
@@ -97,9 +97,9 @@ const changeRow = named(
 
 const pointRow = named('CdnPointRow', row(cdnPointFields));
 
-const column = (description: string): Schema => ({ ...string(description), contentEncoding: 'base64' });
+const column = (description: string): Shape => ({ ...string(description), contentEncoding: 'base64' });
 
-const columns = (more: Fields, description: string, optional: Fields = {}): Schema =>
+const columns = (more: Shapes, description: string, optional: Shapes = {}): Shape =>
   about(
     object(
       {
@@ -179,7 +179,7 @@ export const transferRoutes: readonly RouteDescription[] = [
     ],
     body: lines(
       map(
-        either(...Object.values(statisticsOfCache), { type: 'null' }),
+        either(...Object.values(statisticsOfCache), NULL),
         'One cache by its name. It is null if the document leaves the cache out.',
       ),
     ),

@@ -1,5 +1,4 @@
 /** The web UI's pages, and its routes about the whole CDN. */
-import { CHANGE_KINDS, SUBJECTS } from '../history/change.ts';
 import { usingDummyTO } from './go-routes.ts';
 import {
   BUSY,
@@ -22,6 +21,7 @@ import {
   oneOf,
   row,
   string,
+  type TypeOf,
   timeMs,
 } from './shapes.ts';
 import { availabilityFields, cdnPointFields, event, firstOf, since } from './shared-schemas.ts';
@@ -143,11 +143,21 @@ const service = named(
   }),
 );
 
+export const CHANGE_KINDS = [
+  ...['down', 'already-down', 'up', 'out', 'path-lost', 'kept', 'disputed', 'agreed'],
+  ...['applied', 'held', 'refused', 'withdrawn', 'handover', 'failover', 'failback', 'started', 'stopped'],
+  ...['no-verdicts', 'resumed'],
+] as const;
+
+/** The subjects whose changes explain those of the others. */
+export const CAUSES = ['snapshot', 'traffic-ops', 'cachegroup', 'monitor'] as const;
+export const SUBJECTS = ['cache', 'service', 'peer', 'group', ...CAUSES] as const;
+
 export const subject = oneOf(SUBJECTS, '`snapshot`, `traffic-ops`, `cachegroup` and `monitor` are causes.');
 export const changeKind = named(
   'ChangeKind',
   oneOf(CHANGE_KINDS),
-  '`already-down`: it was down when first seen. `out`: Traffic Ops took the cache out of service. `path-lost`: only another group reaches it. `kept`: a minimum keeps it available. `disputed`, `agreed`: monitors started or stopped disagreeing. `applied`, `held`, `refused`, `withdrawn`: what happened to a snapshot. `handover`, `failover`, `failback`: another group polls a cachegroup. `started`, `stopped`: a monitor. `no-verdicts`, `resumed`: a running monitor has no verdicts for routers, or has them again.',
+  '`already-down`: it was down when first seen. `out`: Traffic Ops took the cache out of service. `path-lost`: only another group reaches it. `kept`: a minimum keeps it available. `disputed`, `agreed`: monitors started or stopped disagreeing. `applied`, `held`, `refused`, `withdrawn`: what happened to a snapshot; Traffic Ops withdraws a held or refused one by replacing it. `handover`, `failover`, `failback`: another group polls a cachegroup. `started`, `stopped`: a monitor. `no-verdicts`, `resumed`: a running monitor has no verdicts for routers, or has them again.',
 );
 
 const change = named(
@@ -192,6 +202,25 @@ const matches = {
   historyFromMs: nullable(timeMs('The start of the history')),
   historyGaps: list(period, 'The periods in which no monitor was watching.'),
 };
+
+const trends = object({
+  stepMs: integer('The time between two points.'),
+  points: list(named('CdnPoint', object(cdnPointFields)), 'Oldest first.'),
+});
+
+const outages = object({
+  count: integer('The number of all caches that were down.'),
+  caches: list(
+    object({
+      name: string(),
+      cachegroup: string(),
+      ...availabilityFields,
+      lastOutage: nullable(object({ timeMs: timeMs('Its start'), reason: string() })),
+    }),
+    'The 100 with the most outages and the 100 that were down longest. The most outages come first.',
+  ),
+  historyFromMs: matches.historyFromMs,
+});
 
 const historyFilters: readonly Parameter[] = [
   query('only', 'By default, everything except disputes.', oneOf(['down', 'disputes', 'causes', 'all'])),
@@ -253,15 +282,7 @@ export const webUiRoutes: readonly RouteDescription[] = [
         default: '6h',
       }),
     ],
-    body: json(
-      named(
-        'Trends',
-        object({
-          stepMs: integer('The time between two points.'),
-          points: list(named('CdnPoint', object(cdnPointFields)), 'Oldest first.'),
-        }),
-      ),
-    ),
+    body: json(named('Trends', trends)),
     hasEtag: true,
     errors: invalidFilter,
     unavailable: [BUSY],
@@ -271,24 +292,7 @@ export const webUiRoutes: readonly RouteDescription[] = [
     id: 'getOutages',
     summary: 'The caches that failed most',
     parameters: [query('range', 'The period that ends now.', { ...oneOf(['7d', '24h']), default: '7d' })],
-    body: json(
-      named(
-        'Outages',
-        object({
-          count: integer('The number of all caches that were down.'),
-          caches: list(
-            object({
-              name: string(),
-              cachegroup: string(),
-              ...availabilityFields,
-              lastOutage: nullable(object({ timeMs: timeMs('Its start'), reason: string() })),
-            }),
-            'The 100 with the most outages and the 100 that were down longest. The most outages come first.',
-          ),
-          historyFromMs: matches.historyFromMs,
-        }),
-      ),
-    ),
+    body: json(named('Outages', outages)),
     hasEtag: true,
     errors: invalidFilter,
     unavailable: [BUSY],
@@ -339,3 +343,15 @@ export const pageRoutes: readonly RouteDescription[] = [
     errors: { 404: textError('There is no such runbook.') },
   },
 ];
+
+export type Overview = TypeOf<typeof overview>;
+export type Usage = TypeOf<typeof usage>;
+export type DeliveryService = TypeOf<typeof service>;
+export type SubjectKind = TypeOf<typeof subject>;
+export type ChangeKind = TypeOf<typeof changeKind>;
+export type Change = TypeOf<typeof change>;
+export type Incident = TypeOf<typeof incident>;
+export type Trends = TypeOf<typeof trends>;
+export type OutagesDocument = TypeOf<typeof outages>;
+export type CdnPoint = Trends['points'][number];
+export type FailedCache = OutagesDocument['caches'][number];

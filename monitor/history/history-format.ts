@@ -3,12 +3,14 @@
  * the whole text at once. The first line is the head and the last is `{"end":true}`. Each other line has one
  * member. Readers ignore members, elements of rows and kinds of changes that they do not know.
  */
+
 import { isJsonObject } from '../../common/json/fields.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import { CHANGE_KINDS, SUBJECTS } from '../api/web-ui-routes.ts';
 import type { Hour } from './availability.ts';
 import { type CacheColumns, sharedNames } from './cache-columns.ts';
 import type { HistoryData } from './cdn-history.ts';
-import { CHANGE_KINDS, type Change, MAX_DETAILS, MAX_REASON_LENGTH, SUBJECTS } from './change.ts';
+import { type Change, MAX_DETAILS, MAX_REASON_LENGTH } from './change.ts';
 import type { KnownState } from './inherited-states.ts';
 import type { CacheSample, CdnPoint } from './trends.ts';
 import type { Period } from './watched-time.ts';
@@ -102,10 +104,15 @@ export interface Reading {
 export class HistoryReader {
   readonly #reading: Reading;
   readonly #data = {
-    ...{ watched: [] as Period[], states: [] as KnownState[], omitted: new Map<string, number>() },
-    ...{ changes: [] as Change[], cacheChanges: [] as Change[] },
-    ...{ points: [] as CdnPoint[], weekPoints: [] as CdnPoint[] },
-    ...{ hours: [] as Hour[], samples: [] as CacheSample[] },
+    watched: [] as Period[],
+    states: [] as KnownState[],
+    omitted: new Map<string, number>(),
+    changes: [] as Change[],
+    cacheChanges: [] as Change[],
+    points: [] as CdnPoint[],
+    weekPoints: [] as CdnPoint[],
+    hours: [] as Hour[],
+    samples: [] as CacheSample[],
   };
   /** Equal texts share one string. */
   readonly #texts = new Map<string, string>();

@@ -1,4 +1,5 @@
-import { type Change, type ChangeKind, isCause, isDispute, type SubjectKind } from './change.ts';
+import type { Incident } from '../api/web-ui-routes.ts';
+import { type Change, isCause, isDispute } from './change.ts';
 import type { ChangeLog } from './change-log.ts';
 
 /** Selects the changes to show. An empty string matches everything. */
@@ -14,25 +15,13 @@ export interface ChangeFilter {
 }
 
 export const NO_FILTER: ChangeFilter = {
-  ...{ only: '', cache: '', cachegroup: '', incident: '' },
-  ...{ fromMs: 0, toMs: Number.POSITIVE_INFINITY },
+  only: '',
+  cache: '',
+  cachegroup: '',
+  incident: '',
+  fromMs: 0,
+  toMs: Number.POSITIVE_INFINITY,
 };
-
-/** Changes of the same kind that happened together. */
-export interface Incident {
-  readonly id: string;
-  readonly subject: SubjectKind;
-  readonly kind: ChangeKind;
-  /** The times of the first and the last change, in ms since the epoch. */
-  readonly timeMs: number;
-  readonly lastMs: number;
-  readonly count: number;
-  /** How many of these are no longer kept one by one. */
-  readonly omitted: number;
-  readonly cachegroups: { readonly count: number; readonly first: readonly string[] };
-  /** The first changes. */
-  readonly first: readonly Change[];
-}
 
 /** The maximum number of changes and cachegroups listed per incident. */
 const MAX_LISTED = 5;

@@ -1,25 +1,15 @@
 /** Finds the caches that have failed most. */
+
 import { cacheName } from '../../common/ids.ts';
+import type { FailedCache, OutagesDocument } from '../api/web-ui-routes.ts';
 import type { Availability } from './availability.ts';
 import type { Caches, CdnHistory } from './cdn-history.ts';
-import { type Change, isOutage } from './change.ts';
+import { isOutage } from './change.ts';
 
 /** The list has this many caches with the most outages, and as many with the longest downtime. */
 export const MAX_RANKED = 100;
 
-export interface FailedCache extends Availability {
-  readonly name: string;
-  readonly cachegroup: string;
-  readonly lastOutage: Pick<Change, 'timeMs' | 'reason'> | null;
-}
-
-export interface Outages {
-  /** The number of all caches that were down in the period. */
-  readonly count: number;
-  /** The most outages first. */
-  readonly caches: readonly FailedCache[];
-}
-
+type Outages = Omit<OutagesDocument, 'historyFromMs'>;
 type Totals = Pick<Availability, 'outages' | 'downMs'>;
 
 const byOutages = (a: Totals, b: Totals): number => b.outages - a.outages || b.downMs - a.downMs;
@@ -45,7 +35,10 @@ export function rankOutages(history: CdnHistory, caches: Caches, spanMs: number,
     const availability = history.hours.availability(name, spanMs, nowMs);
     const last = history.log.ofCache(name).findLast((change) => isOutage(change, nowMs, nowMs));
     return {
-      ...{ name, cachegroup, ...availability, outages: Math.max(outages, availability.outages) },
+      name,
+      cachegroup,
+      ...availability,
+      outages: Math.max(outages, availability.outages),
       lastOutage: last === undefined ? null : { timeMs: last.timeMs, reason: last.reason },
     };
   });

@@ -1,3 +1,6 @@
+import { fits } from '../api/reader.ts';
+import { type Stay, stay } from '../api/shared-schemas.ts';
+
 /** A minimum that is missed again within this time of its end has relapsed. */
 const RELAPSE_MS = 120_000;
 
@@ -5,18 +8,11 @@ const RELAPSE_MS = 120_000;
 const RELAPSES = 2;
 const STAY_MS = 300_000;
 
-/**
- * A minimum that stays in force after relapses, as monitors tell each other. The cachegroup is empty for the
- * CDN. The time is in ms since the epoch, so passing it on never prolongs it.
- */
-export type Stay = readonly [cachegroup: string, percent: number, untilMs: number];
+export type { Stay };
 
 /** Returns the valid stays in a member of another monitor's response. */
 export const readStays = (value: unknown): readonly Stay[] =>
-  (Array.isArray(value) ? value : []).filter(
-    (row) =>
-      Array.isArray(row) && typeof row[0] === 'string' && Number.isFinite(row[1]) && Number.isFinite(row[2]),
-  );
+  (Array.isArray(value) ? value : []).filter((row) => fits(stay, row));
 
 /**
  * Whether one minimum of one pool is in force. Normally that is exactly while it is missed. But its end may

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { MonitorEvent } from '../api/shared-schemas.ts';
 import type { NumberedEvent } from '../health/events.ts';
 import { OpenStreams } from './http/open-streams.ts';
 import { parseQuery, queryOf } from './http/url.ts';
@@ -8,7 +9,7 @@ export const eventLog = (newestFirst: readonly NumberedEvent[]): string =>
   JSON.stringify({ events: newestFirst.map(eventRecord) });
 
 /** Returns an event in its published form, with the time in whole seconds. */
-const eventRecord = (event: NumberedEvent): Readonly<Record<string, unknown>> => ({
+const eventRecord = (event: NumberedEvent): MonitorEvent => ({
   time: Math.floor(event.timeMs / 1000),
   index: event.index,
   description: event.description,

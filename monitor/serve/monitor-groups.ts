@@ -1,6 +1,7 @@
 import { cachegroupsWithoutBackup } from '../../common/assignment/without-backup.ts';
 import type { CacheName, GroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
+import type { GroupMember, MonitorGroup, MonitorGroups } from '../api/operations-routes.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { isPolledLocally } from '../health/cache-state.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
@@ -29,7 +30,7 @@ export function monitorGroups(
       refused === null
         ? null
         : { source: refused.source, reason: refused.reason, time: rfc3339(refused.timeMs) },
-  });
+  } satisfies Omit<MonitorGroups, 'groups' | 'caches'>);
   // An object would put numeric names first.
   const members = caches.map(
     (cache) =>
@@ -62,13 +63,13 @@ export function withContacts(
     since: known?.since ?? null,
     error: known?.error ?? null,
   });
-  const memberOf = (member: MemberView, own: boolean): MemberView & PeerContact => {
+  const memberOf = (member: MemberView, own: boolean): MemberView & GroupMember => {
     const known = own ? peering.states.get(member.name) : groups?.memberContact(member.name);
     const contact = member.self ? sinceStart : contactOf(known);
     const isStopped = contact.error !== null && starts.wasStopped(member.name, contact.since?.timeMs ?? 0);
     return { ...member, ...contact, ...(isStopped && { isStopped }) };
   };
-  const groupOf = (group: GroupView): GroupView & PeerContact => ({
+  const groupOf = (group: GroupView): GroupView & MonitorGroup => ({
     ...group,
     // This monitor's group may be older than this process.
     ...(group.own

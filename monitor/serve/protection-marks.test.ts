@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import type { Usage } from '../api/web-ui-routes.ts';
 import { ownValues } from '../fleet/values/cache-values.ts';
 import type { ErrorShares } from '../health/hold.ts';
 import { errorsText, holdText } from '../health/hold.ts';
@@ -14,7 +15,6 @@ import { protectionValues } from './metrics/protection.ts';
 import { cacheValues } from './metrics/values.ts';
 import { type MarksOf, marksOf } from './protection-marks.ts';
 import { NOW_MS } from './testing/monitor-state.ts';
-import type { Usage } from './usage.ts';
 import { type CacheTableSource, cacheDetail, cacheTable } from './web-ui/caches.ts';
 import { countCaches } from './web-ui/overview.ts';
 

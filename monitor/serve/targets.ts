@@ -40,13 +40,13 @@ export const targetsRoute = ({ states, combined, peering, groups: others, snapsh
           : null;
         if (target === null) continue;
         const labels = {
-          ...{ cdn: current?.cdn ?? '', cachegroup: server.cachegroup, cache: server.name },
+          cdn: current?.cdn ?? '',
+          cachegroup: server.cachegroup,
+          cache: server.name,
           // Prometheus drops these after relabeling, so a new state starts no new series.
-          ...{
-            __meta_tm_state: stateOf(cache),
-            __meta_tm_status: server.status,
-            __meta_tm_profile: server.profile,
-          },
+          __meta_tm_state: stateOf(cache),
+          __meta_tm_status: server.status,
+          __meta_tm_profile: server.profile,
         };
         yield { targets: [target], labels };
       }

@@ -1,18 +1,9 @@
+import type { Usage } from '../api/web-ui-routes.ts';
 import { limitKbpsOf } from '../fleet/values/traffic-limit.ts';
-import type { Condition } from '../ui/cache-types.ts';
-import { type CdnLoad, cdnLoadOf, type MeasuredCache } from '../ui/page/capacity.ts';
+import { cdnLoadOf, type MeasuredCache } from '../ui/page/capacity.ts';
+import type { Condition } from '../ui/page/types.ts';
 import { shownValues } from './cache-values.ts';
 import type { Served } from './served.ts';
-
-/** How full the whole CDN is. */
-export interface Usage extends CdnLoad {
-  /** The traffic of all caches. */
-  readonly kbps: number;
-  /** The link speed of all caches. */
-  readonly capacityKbps: number;
-  /** The link speed of the caches that routers may use. */
-  readonly availableCapacityKbps: number;
-}
 
 export function usageOf(served: Served): Usage {
   const sums = { kbps: 0, capacityKbps: 0, availableCapacityKbps: 0 };

@@ -3,17 +3,10 @@ import type { DeliveryServiceId } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
+import { counters } from '../api/shared-schemas.ts';
 import { detached } from './history/entries.ts';
 
-/** The counters that caches report per delivery service, in storage order. */
-export const counters = [
-  'out_bytes',
-  'status_2xx',
-  'status_3xx',
-  'status_4xx',
-  'status_5xx',
-  'in_bytes',
-] as const;
+export { counters };
 
 const counterIndexes: ReadonlyMap<string, number> = new Map(counters.map((name, index) => [name, index]));
 

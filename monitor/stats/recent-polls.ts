@@ -1,5 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
+import { RECENT_POLLS } from '../api/shared-schemas.ts';
 
 /** One health poll in a cache's recent history. */
 export interface RecentPoll {
@@ -15,8 +16,7 @@ export interface RecentPoll {
   readonly durationMs: number;
 }
 
-/** The number of polls kept per cache. */
-export const RECENT_POLLS = 60;
+export { RECENT_POLLS };
 
 /** Time, kbps and load average take four bytes each. The duration and both flags share two. */
 const POINT_BYTES = 14;

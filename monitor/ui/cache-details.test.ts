@@ -3,24 +3,22 @@ import { describe, it } from 'node:test';
 import { availabilityTexts } from './page/cache-availability.ts';
 import { limitLines } from './page/cache-limits.ts';
 import { pollsText } from './page/cache-polls.ts';
+import { newCache } from './page/cache-rows.ts';
 import { currentRow } from './page/cache-summary.ts';
-import { newCache } from './page/cache-table.ts';
-import type { Availability, CacheDetail, Limit } from './types.ts';
+import type { Availability, CacheDetail, Limit } from './page/types.ts';
 
 const DAY_MS = 86_400_000;
 
 it('limits are listed with violated ones first, then the closest, then those without a value', () => {
   const limit = (name: string, changes: Partial<Limit>): Limit => ({
-    ...{
-      kind: 'threshold',
-      name,
-      comparator: '<',
-      limit: 25,
-      value: null,
-      margin: null,
-      result: 'passes',
-      note: null,
-    },
+    kind: 'threshold',
+    name,
+    comparator: '<',
+    limit: 25,
+    value: null,
+    margin: null,
+    result: 'passes',
+    note: null,
     ...changes,
   });
   const lines = limitLines(

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { cacheTableFields } from '../serve/web-ui/caches.ts';
-import { CacheIndex, CacheTable, conditionOf, countCaches, pick } from './page/cache-table.ts';
+import { cacheTableFields } from '../api/cache-routes.ts';
+import { conditionOf } from './page/cache-rows.ts';
+import { CacheIndex, CacheTable, countCaches, pick } from './page/cache-table.ts';
 import { initialState } from './page/page-state.ts';
-import type { CacheFilter, CacheTableDocument, Condition } from './types.ts';
+import type { CacheFilter, CacheTableDocument, Condition } from './page/types.ts';
 
 const cachegroups = ['london', 'paris'];
 
@@ -25,6 +26,7 @@ interface Row {
 const document = (...rows: readonly Row[]): CacheTableDocument => ({
   fields: [...cacheTableFields],
   cachegroups,
+  disputed: [],
   rows: rows.map(
     ({
       name,

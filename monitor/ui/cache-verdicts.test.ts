@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { listVerdicts } from './page/cache-verdicts.ts';
-import type { CacheDetail, MonitorGroups, PeerStates } from './types.ts';
+import type { CacheDetail, MonitorGroups, PeerStates } from './page/types.ts';
 
 const own = {
   isAvailable: false,
@@ -12,7 +12,7 @@ const own = {
   timeMs: 1,
   from: null,
   receivedMs: null,
-};
+} as const;
 
 const cache = (changes: Partial<CacheDetail> = {}): CacheDetail =>
   ({ name: 'edge-1', cachegroup: 'paris', keptBy: null, isAvailable: true, own, ...changes }) as CacheDetail;

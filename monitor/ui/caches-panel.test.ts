@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { lostPathText } from './page/caches-panel.ts';
-import type { Cache } from './types.ts';
+import type { Cache } from './page/types.ts';
 
 const cache = (cachegroup: string, upFrom: string | null): Cache => ({ cachegroup, upFrom }) as Cache;
 const pollerOf = (cachegroup: string): string => (cachegroup === 'tokyo' ? 'apac' : 'emea');

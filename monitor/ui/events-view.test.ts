@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { joined } from './page/events-view.ts';
-import type { MonitorEvent } from './types.ts';
+import type { MonitorEvent } from './page/types.ts';
 
 const event = (name: string, time: number): MonitorEvent => ({
   name,
@@ -10,6 +10,9 @@ const event = (name: string, time: number): MonitorEvent => ({
   description: '',
   type: 'EDGE',
   isAvailable: true,
+  hostname: name,
+  ipv4Available: true,
+  ipv6Available: true,
 });
 const names = (events: readonly MonitorEvent[]) => events.map(({ name }) => name).join(' ');
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { canOpenMembers, healthOf, homesOf, othersOf, pollersOf, stateOf, webUiUrl } from './page/groups.ts';
-import type { GroupMember, MonitorGroup, MonitorGroups } from './types.ts';
+import type { GroupMember, MonitorGroup, MonitorGroups } from './page/types.ts';
 
 const member = (name: string, changes: Partial<GroupMember> = {}): GroupMember => ({
   name,
@@ -10,6 +10,8 @@ const member = (name: string, changes: Partial<GroupMember> = {}): GroupMember =
   self: false,
   live: true,
   lastSeenMs: 0,
+  since: { timeMs: 0, isLonger: false },
+  error: null,
   ...changes,
 });
 
@@ -20,6 +22,9 @@ const group = (name: string, changes: Partial<MonitorGroup> = {}): MonitorGroup 
   members: [member(`${name}-0`), member(`${name}-1`)],
   reachable: true,
   ageMs: 500,
+  unreachableCachegroups: [],
+  since: { timeMs: 0, isLonger: false },
+  error: null,
   ...changes,
 });
 
@@ -29,6 +34,9 @@ const documentOf = (...groups: MonitorGroup[]): MonitorGroups => ({
   group: 'emea',
   revision: 3,
   source: 'file',
+  redundancy: 'All',
+  cachegroupsWithoutBackup: [],
+  caches: {},
   groups,
   refused: null,
   handovers: [],

@@ -27,8 +27,14 @@ const cases: Record<string, readonly Row[]> = {
 for (const [title, rows] of Object.entries(cases)) {
   it(`the line of traffic or capacity ${title}`, () => {
     const points = rows.map(([sum, unmeasured, available], timeMs) => ({
-      ...{ timeMs, unmeasured, available, down: 0 },
-      ...{ kbps: sum, capacityKbps: sum, availableCapacityKbps: sum, usableKbps: sum },
+      timeMs,
+      unmeasured,
+      available,
+      down: 0,
+      kbps: sum,
+      capacityKbps: sum,
+      availableCapacityKbps: sum,
+      usableKbps: sum,
     }));
     for (const key of ['kbps', 'usableKbps'] as const)
       assert.deepEqual(

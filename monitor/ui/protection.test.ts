@@ -12,12 +12,13 @@ import {
   protectionList,
   protectionNotes,
 } from './page/protection.ts';
-import type { CacheFilter } from './types.ts';
+import type { CacheFilter, MonitorEvent } from './page/types.ts';
 
 const table = new CacheTable();
 table.update(
   {
     fields: 'name cachegroup status state own keptBy heldFor errorShare typicalErrorShare'.split(' '),
+    disputed: [],
     cachegroups: ['london', 'paris'],
     rows: [
       ['fine', 0, 'REPORTED', 'available', true, null, null, 0.001, null],
@@ -91,7 +92,7 @@ it('the details list only the protections that are on', () =>
 
 it('the event of a kept cache says so once', () => {
   const share = 'only 4 of 8 caches pass their thresholds';
-  const event = { time: 1, index: 1, name: 'full', type: 'EDGE', isAvailable: true };
+  const event = { time: 1, index: 1, name: 'full', type: 'EDGE', isAvailable: true } as MonitorEvent;
   const changes = loggedChanges(
     [{ ...event, description: `REPORTED - kept available: ${share}; loadavg too high` }],
     initialState,

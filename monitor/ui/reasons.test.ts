@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { UNMEASURED } from '../health/status-text.ts';
-import { newCache } from './page/cache-table.ts';
+import { newCache } from './page/cache-rows.ts';
 import { reasonOf } from './page/cache-texts.ts';
 import { asIncident, incidentTexts } from './page/incident-texts.ts';
 import { causeFirst, eventStatus, withPeriod } from './page/reasons.ts';
 import { isSite } from './page/sites.ts';
-import type { Cache, Change, MonitorGroups } from './types.ts';
+import type { Cache, Change, MonitorGroups } from './page/types.ts';
 
 const FETCH = 'id edge-1 url http://192.0.2.1/_astats fetch error: Get "http://192.0.2.1/_astats": ';
 const REFUSED = `${FETCH}dial tcp 192.0.2.1:80: connect: connection refused; bond0: not found in polled data`;
@@ -91,7 +91,10 @@ describe('the reason in a row', () => {
       { isDisputed: true, upFrom: 'amer', reason: `REPORTED - down from emea, up from amer: ${REFUSED}` },
       'connection refused, seen by emea; disputed: amer reaches it',
     ],
-    [{ downFamily: 'ipv6', familyError: REFUSED }, 'connection refused over IPv6; available over IPv4'],
+    [
+      { downFamily: 'ipv6', familyFailure: { timeMs: 0, isLonger: false, error: REFUSED } },
+      'connection refused over IPv6; available over IPv4',
+    ],
   ];
   const healthy = {
     condition: 'available',
@@ -105,7 +108,12 @@ describe('the reason in a row', () => {
 
 describe('an incident', () => {
   const change = (changes: Partial<Change>): Change => ({
-    ...{ timeMs: 0, subject: 'cache', name: 'a', cachegroup: 'paris', kind: 'down', incident: '1' },
+    timeMs: 0,
+    subject: 'cache',
+    name: 'a',
+    cachegroup: 'paris',
+    kind: 'down',
+    incident: '1',
     reason: `REPORTED - ${LOAD}`,
     ...changes,
   });

@@ -51,7 +51,7 @@ import type {
   PageState,
   SortKey,
   Trend,
-} from './types.ts';
+} from './page/types.ts';
 
 /** Tables are refreshed this long after an event, once per burst. */
 const REFRESH_DELAY_MS = 400;

@@ -2,11 +2,18 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { othersOf, pollersOf } from './page/groups.ts';
 import { describeOtherSite, describeSite, isPolledBySite, otherSiteOf, siteProblems } from './page/sites.ts';
-import type { MonitorGroup, MonitorGroups, OtherSite, Site } from './types.ts';
+import type { MonitorGroup, MonitorGroups, OtherSite, Site } from './page/types.ts';
 
 const NOW_MS = Date.UTC(2026, 4, 1);
 
-const tokyo: OtherSite = { name: 'tokyo', state: 'reachable', error: null, split: 'one', silent: false };
+const tokyo: OtherSite = {
+  name: 'tokyo',
+  urls: [],
+  state: 'reachable',
+  error: null,
+  split: 'one',
+  silent: false,
+};
 const london: Site = {
   name: 'london',
   listed: true,
@@ -16,13 +23,18 @@ const london: Site = {
   others: [tokyo],
 };
 
+const contact = { since: { timeMs: 0, isLonger: false }, error: null };
 const group = (name: string, member: string, cachegroups: string[]): MonitorGroup => ({
   name,
   own: false,
   cachegroups,
-  members: [{ name: member, host: '192.0.2.1', port: 80, self: false, live: true, lastSeenMs: 0 }],
+  members: [
+    { name: member, host: '192.0.2.1', port: 80, self: false, live: true, lastSeenMs: 0, ...contact },
+  ],
   reachable: true,
   ageMs: 0,
+  unreachableCachegroups: [],
+  ...contact,
 });
 const localGroup = group('tokyo', 'tm-1', ['paris', 'cairo']);
 const siteGroup: MonitorGroup = {
@@ -35,6 +47,9 @@ const document: MonitorGroups = {
   group: 'emea',
   revision: 1,
   source: 'file',
+  redundancy: 'All',
+  cachegroupsWithoutBackup: [],
+  caches: {},
   groups: [localGroup, siteGroup],
   site: london,
   refused: null,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { snapshotNotice, snapshotTile } from './page/snapshot-texts.ts';
-import type { Overview } from './types.ts';
+import type { Overview } from './page/types.ts';
 
 const nowMs = Date.parse('2026-12-29T10:20Z');
-const snapshot = { source: 'traffic-ops', dateMs: nowMs - 7_500_000, acceptedMs: nowMs - 3000 };
+const snapshot = { source: 'traffic-ops' as const, dateMs: nowMs - 7_500_000, acceptedMs: nowMs - 3000 };
 const overview = (other: Partial<Overview>) =>
   ({
     nowMs,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { summarizeStatus } from './page/status.ts';
-import type { Overview } from './types.ts';
+import type { Overview } from './page/types.ts';
 
 const caches = { all: 9, available: 9, down: 0, outOfService: 0, unpolled: 0 };
 const healthy = {

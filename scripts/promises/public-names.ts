@@ -25,8 +25,11 @@ const flagsInHelp = (text: string): string[] =>
 const keysOfCfg = (file: string) => (text: string) =>
   matches(text.split(`<!-- keys of ${file} -->`)[1]?.split('<!--')[0] ?? '', /^\| `(\w+)`/gm);
 
+/** Reads the OpenAPI description, or the source of a release that has none. */
 const columns = (text: string): string[] =>
-  matches(/const cacheTableFields = \[(.*?)\]/s.exec(text)?.[1] ?? '', /^ +'(\w+)'/gm);
+  text.startsWith('{')
+    ? JSON.parse(text).components.schemas.CacheRow.prefixItems.map(({ title }: { title: string }) => title)
+    : matches(/const cacheTableFields = \[(.*?)\]/s.exec(text)?.[1] ?? '', /^ +'(\w+)'/gm);
 
 /** The first release had another order, so only its names are fixed. */
 const positions = (text: string): string[] => columns(text).map((name, index) => `${name} at ${index}`);
@@ -87,8 +90,14 @@ const sources: readonly Source[] = [
   ['key of the CDN file', schemaFields, 'schemas/cdn.schema.json'],
   ['key of an assignment', schemaFields, 'docs/assignment.schema.json'],
   ['route', routes, 'schemas/openapi.json'],
-  ['column of /api/caches', columns, 'monitor/serve/web-ui/caches.ts', 'monitor/serve/cache-table.ts'],
-  ['position in /api/caches', positions, 'monitor/serve/web-ui/caches.ts'],
+  [
+    'column of /api/caches',
+    columns,
+    'schemas/openapi.json',
+    'monitor/serve/web-ui/caches.ts',
+    'monitor/serve/cache-table.ts',
+  ],
+  ['position in /api/caches', positions, 'schemas/openapi.json', 'monitor/serve/web-ui/caches.ts'],
   ['metric', metrics, 'docs/metrics.md'],
   ['chart value', schemaFields, 'helm/traffic-monitor/values.schema.json'],
   ['CRD field', crdFields, 'crds/trafficmonitorgroups.yaml'],

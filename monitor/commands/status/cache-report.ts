@@ -2,14 +2,15 @@
 import type { Availability } from '../../history/availability.ts';
 import type {
   CacheDetail,
+  CacheHistory,
   CacheTableDocument,
   Change,
   HistoryPoll,
   Limit,
   MonitorGroups,
   MonitorVerdict,
-} from '../../ui/types.ts';
-import { type CacheStatus, type FamilyFailures, readCaches } from './cache-rows.ts';
+} from '../../ui/page/types.ts';
+import { type CacheStatus, readCaches } from './cache-rows.ts';
 import { type MonitorStatus, readMonitor, readTable } from './cdn-report.ts';
 import { EXIT, StatusError } from './exit-codes.ts';
 import type { MonitorClient } from './monitor-client.ts';
@@ -35,10 +36,9 @@ export interface CacheReport {
   readonly notes: readonly string[];
 }
 
-interface Detail extends CacheDetail {
-  /** Earlier releases lack it. */
-  readonly familyFailures?: FamilyFailures;
-}
+/** Earlier releases lack these members. */
+type Added = 'familyFailures' | 'limits' | 'peers' | 'polledBy' | 'pollerError' | 'pollerVerdicts';
+type Detail = Omit<CacheDetail, Added> & Partial<CacheDetail>;
 
 /** @throws {StatusError} if the monitor does not answer, or the cache does not exist */
 export async function readCacheReport(client: MonitorClient, given: string): Promise<CacheReport> {
@@ -49,12 +49,7 @@ export async function readCacheReport(client: MonitorClient, given: string): Pro
   const missing = (what: string) => (error: Error) => void notes.push(`no ${what}: ${error.message}`);
   const [detail, history, log] = await Promise.all([
     client.read<Detail>(`api/cache?name=${name}`, 'isPolledHere'),
-    client
-      .read<{ polls: HistoryPoll[]; availability?: CacheReport['availability'] }>(
-        `api/cache-history?cache=${name}`,
-        'polls',
-      )
-      .catch(missing('polls')),
+    client.read<CacheHistory>(`api/cache-history?cache=${name}`, 'polls').catch(missing('polls')),
     client
       .read<{ changes: Change[] }>(`api/changes?only=all&limit=${MAX_CHANGES}&cache=${name}`, 'changes')
       .catch(missing('changes')),
@@ -144,8 +139,9 @@ function verdictsOf(name: string, { own, peers = [], pollerVerdicts = [] }: Deta
 const withoutValue = ({ stat, comparator, value }: CacheDetail['thresholds'][number]): Limit => ({
   kind: 'threshold',
   name: stat,
-  comparator: comparator as Limit['comparator'],
-  limit: value,
+  comparator,
+  // An infinite limit is null here, and its sign is unknown.
+  limit: value as number,
   value: null,
   margin: null,
   result: 'unknown',

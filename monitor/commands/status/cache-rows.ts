@@ -1,8 +1,7 @@
 /** Interprets the rows of `/api/caches`. */
-import type { FailedPolls } from '../../health/local-polls.ts';
-import { CacheTable } from '../../ui/page/cache-table.ts';
+import { cacheOf, readRows } from '../../ui/page/cache-rows.ts';
 import { reasonOf as causeOf } from '../../ui/page/cache-texts.ts';
-import type { CacheTableDocument, Since } from '../../ui/types.ts';
+import type { CacheDetail, CacheRow, CacheTableDocument, Since } from '../../ui/page/types.ts';
 
 /** In the order of the list. `out` is out of service in Traffic Ops, and `unknown` has no verdict yet. */
 export const STATES = ['down', 'unknown', 'available', 'out'] as const;
@@ -39,40 +38,17 @@ export interface CacheStatus {
   readonly cause: string;
 }
 
-/** The columns that this command reads. Earlier releases lack the optional ones. */
-interface Row {
-  readonly name: string;
-  readonly cachegroup: number;
-  readonly type: string;
-  readonly status: string;
-  readonly state: 'available' | 'down' | 'unknown';
-  readonly reason: string;
-  readonly sinceMs?: number | null;
-  readonly isLonger?: boolean;
-  readonly upFrom?: string | null;
-  readonly keptBy?: string | null;
-  readonly heldFor?: 'overload' | 'errors' | null;
-  readonly errorShare?: number | null;
-  readonly typicalErrorShare?: number | null;
-  readonly downFamily?: 'ipv4' | 'ipv6' | null;
-  readonly isUnconfirmed?: boolean;
-  readonly peerReason?: string | null;
-  readonly familyFailure?: FailedPolls | null;
-}
-
-export type FamilyFailures = Readonly<Record<'ipv4' | 'ipv6', FailedPolls | null>>;
-
 /**
  * Returns the caches of the table, in its order.
  *
  * @param failures those of a single cache that the caller wants. Its row has them only if this monitor polls it.
  */
-export function readCaches(document: CacheTableDocument, failures?: FamilyFailures): readonly CacheStatus[] {
-  const { fields, cachegroups, rows, disputed } = document;
-  const [disputedNames, table] = [new Set(disputed), new CacheTable()];
-  table.update(document, 0);
-  return rows.map((cells) => {
-    const listed = Object.fromEntries(fields.map((field, index) => [field, cells[index]])) as unknown as Row;
+export function readCaches(
+  document: CacheTableDocument,
+  failures?: CacheDetail['familyFailures'],
+): readonly CacheStatus[] {
+  const disputed = new Set(document.disputed);
+  return readRows(document).map((listed) => {
     const row =
       failures && listed.downFamily ? { ...listed, familyFailure: failures[listed.downFamily] } : listed;
     const { name, type, status } = row;
@@ -85,34 +61,24 @@ export function readCaches(document: CacheTableDocument, failures?: FamilyFailur
       'ipv6-down': row.downFamily === 'ipv6',
       'path-lost': Boolean(row.upFrom),
       errors: state === 'available' && typeof row.typicalErrorShare === 'number',
-      disputed: disputedNames.has(name),
-      unconfirmed: row.isUnconfirmed === true && state !== 'unknown',
+      disputed: disputed.has(name),
+      unconfirmed: row.isUnconfirmed && state !== 'unknown',
     };
     const flags = FLAGS.filter((flag) => has[flag]);
     const since = sinceOf(row);
     const reason = reasonOf(row, state, has.errors);
-    const shown = table.get(name);
-    const cause = shown ? causeOf({ ...shown, familyError: row.familyFailure?.error ?? null }) : reason;
-    return {
-      name,
-      cachegroup: cachegroups[row.cachegroup] ?? '',
-      type,
-      status,
-      state,
-      flags,
-      since,
-      reason,
-      cause,
-    };
+    const cachegroup = document.cachegroups[row.cachegroup] ?? '';
+    const cause = causeOf(cacheOf(row, cachegroup, has.disputed));
+    return { name, cachegroup, type, status, state, flags, since, reason, cause };
   });
 }
 
-function stateOf({ state, status }: Row): State {
+function stateOf({ state, status }: CacheRow): State {
   return state === 'available' || /^(REPORTED|ONLINE)$/i.test(status) ? state : 'out';
 }
 
 /** For a cache that is only down over one family, this is the start of that, and not of its availability. */
-function sinceOf({ sinceMs = null, isLonger = false, downFamily, familyFailure, keptBy }: Row): Since | null {
+function sinceOf({ sinceMs, isLonger, downFamily, familyFailure, keptBy }: CacheRow): Since | null {
   if (downFamily && !keptBy)
     return familyFailure ? { timeMs: familyFailure.timeMs, isLonger: familyFailure.isLonger } : null;
   return sinceMs === null ? null : { timeMs: sinceMs, isLonger };
@@ -120,7 +86,7 @@ function sinceOf({ sinceMs = null, isLonger = false, downFamily, familyFailure, 
 
 const FAMILY_NAMES = { ipv4: 'IPv4', ipv6: 'IPv6' } as const;
 
-function reasonOf(row: Row, state: State, hasErrors: boolean): string {
+function reasonOf(row: CacheRow, state: State, hasErrors: boolean): string {
   const { status, downFamily, familyFailure, keptBy, errorShare, typicalErrorShare } = row;
   // The reason is that of the last poll, which is the failing family's only half of the time.
   const reason = familyFailure && !keptBy ? `${status} - available` : (row.peerReason ?? row.reason);

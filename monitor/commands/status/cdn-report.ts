@@ -1,6 +1,6 @@
 /** Collects what `status` shows without a cache. `--json` prints the report, so its members are public. */
 import type { Routers } from '../../history/router-activity.ts';
-import type { CacheTableDocument, MonitorGroups, Overview } from '../../ui/types.ts';
+import type { CacheTableDocument, MonitorGroups, Overview } from '../../ui/page/types.ts';
 import type { StatusOptions } from './arguments.ts';
 import { type CacheStatus, FLAGS, type Flag, readCaches, STATES, type State } from './cache-rows.ts';
 import { EXIT, StatusError } from './exit-codes.ts';

@@ -3,7 +3,7 @@ import type { Availability } from '../../history/availability.ts';
 import { shareText } from '../../ui/page/format.ts';
 import { causeFirst } from '../../ui/page/reasons.ts';
 import { routersTile } from '../../ui/page/routers.ts';
-import type { Limit } from '../../ui/types.ts';
+import type { Limit } from '../../ui/page/types.ts';
 import type { CacheReport } from './cache-report.ts';
 import { type CacheStatus, FLAGS } from './cache-rows.ts';
 import type { CdnReport, MonitorStatus } from './cdn-report.ts';
@@ -100,7 +100,9 @@ export function cacheLines(report: CacheReport): readonly string[] {
         poll.isAnswered ? 'answered' : 'failed',
         upOrDown(poll.isAvailable),
         amount(poll.durationMs),
-        ...[poll.loadAverage, poll.kbpsOut].map((value) => (poll.isAnswered ? amount(value) : NONE)),
+        ...[poll.loadAverage, poll.kbpsOut].map((value) =>
+          poll.isAnswered && value !== null ? amount(value) : NONE,
+        ),
       ]),
     ),
     ...section(

@@ -118,7 +118,10 @@ describe('status of a cache', () => {
 
   it("shows what the monitor has fetched from the cache's poller, or why it could not", async (t) => {
     const fetched = {
-      ...{ ...detail, isPolledHere: false, polledBy: { monitor: 'tm-2' }, pollerError: null },
+      ...detail,
+      isPolledHere: false,
+      polledBy: { monitor: 'tm-2' },
+      pollerError: null,
       pollerVerdicts: [{ name: 'tm-2', isAvailable: true, reason: 'available' }],
       familyFailures: { ipv4: null, ipv6: { timeMs: NOW_MS - 9000, isLonger: false, error: 'no route' } },
     };

@@ -1,5 +1,5 @@
 /** Formats text for a terminal. Names and reasons come from caches and Traffic Ops, so none of it is trusted. */
-import type { Since } from '../../ui/types.ts';
+import type { Since } from '../../ui/page/types.ts';
 
 /** Control codes, line breaks, and invisible characters such as those that reverse the text. */
 const UNSAFE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;

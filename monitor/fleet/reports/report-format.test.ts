@@ -7,7 +7,12 @@ const monitor = ['apac', 'apac-0', false, false, 0, null, [['ipv4 cg-1', 10, nul
 const observation = [0, 0, 0, 10, null, -10, -10];
 const cache = ['edge-1', 'ipv4', [observation]];
 const report = {
-  ...{ version: 1, cdn: 'cdn-1', timeMs: 1000, cursor: 1000, monitors: [monitor], caches: [cache] },
+  version: 1,
+  cdn: 'cdn-1',
+  timeMs: 1000,
+  cursor: 1000,
+  monitors: [monitor],
+  caches: [cache],
   verdicts: [[true, true, false, 'REPORTED - available']],
   snapshot: { date: 5, statuses: [['REPORTED', ['edge-1']]] },
 };

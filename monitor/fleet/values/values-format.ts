@@ -1,15 +1,14 @@
 /** The body of `/api/cache-values`. It has columns of rounded numbers, because these compress best. */
+
 import { createHash } from 'node:crypto';
 import { type CacheName, cacheName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
+import { type CacheValuesDocument, cacheValues } from '../../api/monitor-routes.ts';
+import { readCopy } from '../../api/reader.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import type { CacheValues } from './cache-values.ts';
-import { amount, flag, list, nullable, optional, record, text } from './shape.ts';
 
 export const VALUES_ROUTE = '/api/cache-values';
-
-const MAX_CACHES = 200_000;
-const MAX_ORIGINS = 10_000;
 
 /** A monitor that polls caches. `site` is null without sites. */
 export interface Poller {
@@ -36,29 +35,6 @@ export interface Names {
   readonly hash: string;
   readonly caches: readonly CacheName[];
 }
-
-const column = list(amount, MAX_CACHES);
-const sparseColumn = list(nullable(amount), MAX_CACHES);
-
-const documentShape = record({
-  cdn: text,
-  hash: text,
-  caches: nullable(list(text, MAX_CACHES)),
-  origins: list(
-    record({ monitor: text, group: text, site: nullable(text), isCheck: flag, ageMs: amount }),
-    MAX_ORIGINS,
-  ),
-  columns: record({
-    origin: column,
-    loadAverage: sparseColumn,
-    kbps: sparseColumn,
-    connections: sparseColumn,
-    healthMs: column,
-    capacityKbps: column,
-    fastestKbps: column,
-    interfaceLimitKbps: optional(sparseColumn),
-  }),
-});
 
 /** Keeps three significant digits, and at most two decimals. */
 const rounded = (value: number | null): number | null =>
@@ -95,7 +71,7 @@ export function writeValues(
       ageMs: Math.max(0, Math.ceil(nowMs - takenMs)),
     })),
     columns,
-  });
+  } satisfies CacheValuesDocument);
 }
 
 /**
@@ -108,7 +84,7 @@ export function readValues(
   known: Names | null,
   sentMs: number,
 ): { readonly names: Names; readonly rows: readonly ValuesRow[] } {
-  const document = documentShape(body, 'response');
+  const document = readCopy(cacheValues, body);
   const { hash, columns } = document;
   if (document.cdn !== cdn) throw new Unreadable(`it monitors CDN "${document.cdn}", not "${cdn}"`);
   const caches = document.caches?.map(cacheName) ?? (hash === known?.hash ? known.caches : null);

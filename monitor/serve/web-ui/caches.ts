@@ -2,6 +2,16 @@ import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { NetworkInterface } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import {
+  type CacheDetail,
+  type CacheHistory,
+  type CacheIndexDocument,
+  type CacheRow,
+  type CacheTableDocument,
+  cacheTableFields,
+  type PollerSource,
+} from '../../api/cache-routes.ts';
+import type { Limit, MonitorVerdict } from '../../api/shared-schemas.ts';
 import type { CacheValues } from '../../fleet/values/cache-values.ts';
 import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
@@ -28,38 +38,6 @@ import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { upFromOf } from '../lost-paths.ts';
 import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
-import type { Limit } from './limits.ts';
-
-/** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */
-export const cacheTableFields = [
-  'name',
-  'cachegroup',
-  'type',
-  'status',
-  'state',
-  'own',
-  'sinceMs',
-  'isLonger',
-  'ipv4',
-  'ipv6',
-  'loadAverage',
-  'kbps',
-  'capacityKbps',
-  'connections',
-  'healthMs',
-  'lastPollMs',
-  'reason',
-  'upFrom',
-  'keptBy',
-  'heldFor',
-  'errorShare',
-  'typicalErrorShare',
-  'downFamily',
-  'isUnconfirmed',
-  'peerReason',
-  'familyFailure',
-  'limitKbps',
-] as const;
 
 export interface CacheTableSource {
   readonly caches: readonly CacheState[];
@@ -85,12 +63,7 @@ export interface CacheDetailSource extends CacheTableSource {
 }
 
 /** The result of asking the monitor that polls a cache. All members are null if no other monitor does. */
-export interface FromPoller {
-  readonly details: PollerDetails | null;
-  readonly polledBy: { readonly monitor: string; readonly group: string } | null;
-  /** The reason why `details` is missing. */
-  readonly pollerError: string | null;
-}
+export type FromPoller = PollerSource & { readonly details: PollerDetails | null };
 
 export const NOT_FORWARDED: FromPoller = { details: null, polledBy: null, pollerError: null };
 
@@ -106,7 +79,7 @@ export function cacheTable(source: CacheTableSource): string {
     cachegroups: [...cachegroups.keys()],
     rows: caches.map((state) => rowOf(state, source, cachegroups)),
     disputed: caches.filter((state) => isDisputed?.(state)).map(({ monitored }) => monitored.name),
-  });
+  } satisfies CacheTableDocument);
 }
 
 const tableEnd = (ignored: readonly string[]): string =>
@@ -161,38 +134,36 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
   const families = marks.kept?.verdict ?? verdict;
   const { errorShare, typicalErrorShare } = errorShares(state, marks);
   const downFamily = source.downFamilyOf?.(state) ?? null;
-  return [
-    monitored.name,
-    cachegroups.get(monitored.server.cachegroup),
-    monitored.server.type,
-    monitored.server.status,
-    tableState(state, source.isAvailable(state)),
-    // This monitor's verdict without its peers, or null if there is none yet.
-    verdict?.isAvailable ?? null,
-    since?.timeMs ?? null,
-    since?.isLonger ?? false,
-    // Null if the cache has no such address.
-    monitored.hasIpv4 ? (families?.ipv4Available ?? false) : null,
-    monitored.hasIpv6 ? (families?.ipv6Available ?? false) : null,
-    values.loadAverage,
-    values.kbps,
-    values.capacityKbps,
-    values.connections,
-    values.healthMs,
-    state.lastPollMs,
-    shownStatusText(state, marks),
-    // The group that reaches the cache while its own group cannot, or null.
-    upFromOf(state),
-    marks.kept?.pool.scope ?? null,
-    marks.hold?.reason ?? null,
+  const row: CacheRow = {
+    name: monitored.name,
+    cachegroup: cachegroups.get(monitored.server.cachegroup) ?? 0,
+    type: monitored.server.type,
+    status: monitored.server.status,
+    state: tableState(state, source.isAvailable(state)),
+    own: verdict?.isAvailable ?? null,
+    sinceMs: since?.timeMs ?? null,
+    isLonger: since?.isLonger ?? false,
+    ipv4: monitored.hasIpv4 ? (families?.ipv4Available ?? false) : null,
+    ipv6: monitored.hasIpv6 ? (families?.ipv6Available ?? false) : null,
+    loadAverage: values.loadAverage,
+    kbps: values.kbps,
+    capacityKbps: values.capacityKbps,
+    connections: values.connections,
+    healthMs: values.healthMs,
+    lastPollMs: state.lastPollMs,
+    reason: shownStatusText(state, marks),
+    upFrom: upFromOf(state),
+    keptBy: marks.kept?.pool.scope ?? null,
+    heldFor: marks.hold?.reason ?? null,
     errorShare,
     typicalErrorShare,
     downFamily,
-    source.isUnconfirmed?.(state) ?? false,
-    source.peerReasonOf?.(state) ?? null,
-    downFamily && state.polls.failing[downFamily],
-    limitKbpsOf(monitored, values),
-  ];
+    isUnconfirmed: source.isUnconfirmed?.(state) ?? false,
+    peerReason: source.peerReasonOf?.(state) ?? null,
+    familyFailure: downFamily && state.polls.failing[downFamily],
+    limitKbps: limitKbpsOf(monitored, values),
+  };
+  return cacheTableFields.map((field) => row[field]);
 }
 
 /** Only outliers and ejected caches have a typical share. */
@@ -209,9 +180,9 @@ export function* cacheIndexParts(caches: readonly CacheState[]): Generator<strin
   const lists = new Map<readonly DeliveryServiceId[], number>();
   yield '{"caches":';
   yield* arrayParts(caches, ({ monitored: { name, server, deliveryServices } }) => {
-    if (!lists.has(deliveryServices)) lists.set(deliveryServices, lists.size);
+    const services = getOrCreate(lists, deliveryServices, () => lists.size);
     const addresses = server.interfaces.flatMap((each) => each.addresses.map(({ address }) => address));
-    return { name, fqdn: server.fqdn, addresses, services: lists.get(deliveryServices) };
+    return { name, fqdn: server.fqdn, addresses, services } satisfies CacheIndexDocument['caches'][number];
   });
   yield ',"serviceLists":';
   yield* arrayParts(lists.keys(), (list) => list);
@@ -270,7 +241,7 @@ export function cacheDetail(query: Query, source: CacheDetailSource, from = NOT_
       keptBy: marks.kept?.pool.scope ?? null,
       hold: marks.hold,
       ...errorShares(state, marks),
-    }),
+    } satisfies CacheDetail),
   );
 }
 
@@ -302,11 +273,14 @@ export function cacheHistory(
   if (name === undefined) return textError(400, 'name the cache: /api/cache-history?cache=NAME');
   const past = history?.ofCache(name, Date.now());
   const polls = details?.polls ?? recent.of(cacheName(name));
-  return json(JSON.stringify({ cache: name, polls, ...poller, ...past }));
+  return json(JSON.stringify({ cache: name, polls, ...poller, ...past } satisfies Partial<CacheHistory>));
 }
 
 /** Lists the peers that have a verdict on the cache, and those that do not answer. */
-export const peerVerdicts = (peers: readonly PeerState<string>[], { monitored }: CacheState) =>
+export const peerVerdicts = (
+  peers: readonly PeerState<string>[],
+  { monitored }: CacheState,
+): MonitorVerdict[] =>
   peers.flatMap(({ name, answer, error }) => {
     const opinion = answer.caches.get(monitored.name);
     if (opinion === undefined && error === null) return [];

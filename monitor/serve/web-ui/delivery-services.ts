@@ -1,4 +1,5 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
+import type { DeliveryService } from '../../api/web-ui-routes.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Since } from '../../peers/peer-states.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
@@ -62,13 +63,13 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
     }
   }
   yield '{"deliveryServices":';
-  yield* arrayParts(totals, ([id, total]) => {
+  yield* arrayParts(totals, ([id, total]): DeliveryService => {
     const known = statistics(id);
     return {
       xmlId: id,
       type: known?.config.type ?? null,
       isAvailable: isAvailable(id),
-      since: source.sinceOf?.(id),
+      since: source.sinceOf?.(id) ?? null,
       reason: known?.error ?? '',
       caches: total.configured,
       cachesAvailable: total.available,

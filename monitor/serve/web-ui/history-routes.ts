@@ -1,3 +1,4 @@
+import type { OutagesDocument, Trends } from '../../api/web-ui-routes.ts';
 import { DAY_MS } from '../../history/availability.ts';
 import { rankOutages } from '../../history/outages.ts';
 import { WEEK_MS } from '../../history/watched-time.ts';
@@ -19,14 +20,14 @@ export function historyRoutes(
   const trends = (range: '6h' | '7d'): CachedResponse =>
     cached(
       () => cdnHistory.trends.revision,
-      () => JSON.stringify(cdnHistory.trends.ofCdn(range, Date.now())),
+      () => JSON.stringify(cdnHistory.trends.ofCdn(range, Date.now()) satisfies Trends),
     );
   const outages = (spanMs: number): CachedResponse =>
     cached(version, () =>
       JSON.stringify({
         ...rankOutages(cdnHistory, combined, spanMs, Date.now()),
         historyFromMs: cdnHistory.fromMs,
-      }),
+      } satisfies OutagesDocument),
     );
   const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
   return [

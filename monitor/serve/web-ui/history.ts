@@ -98,8 +98,12 @@ function readQuery(query: Query): ListQuery | string {
   if (words.length > MAX_WORDS) return `"q" must have ${MAX_WORDS} words at most`;
   return {
     filter: {
-      ...{ only, cache: text('cache'), cachegroup: text('cachegroup'), incident: text('incident') },
-      ...{ fromMs: Number(text('from')), toMs: Number(text('to') || NO_FILTER.toMs) },
+      only,
+      cache: text('cache'),
+      cachegroup: text('cachegroup'),
+      incident: text('incident'),
+      fromMs: Number(text('from')),
+      toMs: Number(text('to') || NO_FILTER.toMs),
     },
     words,
     limit: text('limit') === '' ? null : Number(text('limit')),

@@ -1,10 +1,7 @@
 /** Compares a cache with each limit that can take it down, for `limits` in `/api/cache`. */
-import type {
-  Comparator,
-  NetworkInterface,
-  Profile,
-  Threshold,
-} from '../../../common/snapshot/monitoring.ts';
+
+import type { NetworkInterface, Profile, Threshold } from '../../../common/snapshot/monitoring.ts';
+import type { Limit } from '../../api/shared-schemas.ts';
 import type { Substitute } from '../../fleet/values/cache-values.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
 import { whyErrorsAreUncounted } from '../../health/error-window.ts';
@@ -19,23 +16,6 @@ import {
 import { interfaceVitals, type Vitals } from '../../health/vitals.ts';
 import type { Outlier } from '../../peers/error-outliers.ts';
 import { currentVitals, soleInterfaceKbps } from '../cache-statuses.ts';
-
-export interface Limit {
-  readonly kind: 'threshold' | 'maxBandwidth' | 'errors';
-  /** The statistic, the interface or the parameter. */
-  readonly name: string;
-  /** The healthy relation of `value` to `limit`. */
-  readonly comparator: Comparator;
-  /** JSON has no infinite numbers. */
-  readonly limit: number | 'inf' | '-inf';
-  readonly value: number | null;
-  /** The distance to the limit, which is negative beyond it. Null without a value or a finite limit. */
-  readonly margin: number | null;
-  /** `unknown` has no current value, and `not-checked` cannot take the cache down. */
-  readonly result: 'passes' | 'violated' | 'unknown' | 'not-checked';
-  /** The reason for `unknown` and `not-checked`, or a remark. */
-  readonly note: string | null;
-}
 
 export interface LimitContext {
   readonly profile: Profile | null;

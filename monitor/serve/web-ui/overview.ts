@@ -2,16 +2,16 @@ import { dateMsOf } from '../../../common/snapshot/cr-config.ts';
 import type { TrafficOpsStatus } from '../../../common/snapshot/feed/feed.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
+import type { Overview, Usage } from '../../api/web-ui-routes.ts';
 import { cdnFileName, type Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Routers } from '../../history/router-activity.ts';
 import { failedPolls } from '../failed-polls.ts';
 import { type Identity, versionText } from '../identity.ts';
 import type { MarksOf } from '../protection-marks.ts';
-import type { Usage } from '../usage.ts';
 
 /** The input of `/api/overview`. */
-export interface Overview {
+export interface OverviewSource {
   readonly identity: Identity;
   readonly monitor: string;
   readonly settings: Settings;
@@ -42,25 +42,14 @@ export interface CountedCaches {
   readonly nowMs: number;
 }
 
-export interface CacheCounts extends Pick<CountedCaches, 'bandwidthKbps' | 'capacityKbps' | 'usage'> {
-  readonly caches: Readonly<Record<'all' | 'available' | 'down' | 'outOfService' | 'unpolled', number>>;
-  readonly disputed: number;
-  /** The available and down caches whose state is only the last known one. */
-  readonly unconfirmed: number;
-  /** An ejected cache counts both as held and as an outlier. */
-  readonly protection: Readonly<Record<'kept' | 'held' | 'outliers', number>>;
-  /** The age of the last poll or received verdict when the caches were counted, or null if there was none. */
-  readonly lastResultAgeMs: number | null;
-  /** What this monitor's polls return if all of them fail, otherwise null. */
-  readonly failedPolls: string | null;
-}
+export type CacheCounts = ReturnType<typeof countCaches>;
 
 /**
  * Writes `/api/overview`: all values for the header of the web UI.
  *
  * @param counts may be some seconds older than the rest
  */
-export function overviewText(source: Overview, counts: CacheCounts): string {
+export function overviewText(source: OverviewSource, counts: CacheCounts): string {
   const { identity, settings, snapshot, trafficOps } = source;
   // In distributed mode, a cache is down only if this monitor's network is known to work.
   const areFailuresInDoubt =
@@ -71,7 +60,7 @@ export function overviewText(source: Overview, counts: CacheCounts): string {
     cdn: snapshot?.cdn ?? trafficOps.cdn ?? settings.ops.cdnName,
     trafficOps: withoutCredentials(settings.ops.url),
     cdnFile: cdnFileName(settings.ops),
-    differingFiles: source.differingFiles,
+    differingFiles: source.differingFiles ?? [],
     isTrafficOpsReachable: trafficOps.trafficOpsReachable,
     trafficOpsError: trafficOps.lastError,
     usingDummyTO: trafficOps.usingDummyTo,
@@ -95,7 +84,7 @@ export function overviewText(source: Overview, counts: CacheCounts): string {
     routers: source.routers,
     ...counts,
     failedPolls: areFailuresInDoubt ? counts.failedPolls : null,
-  });
+  } satisfies Overview);
 }
 
 function rejectedSnapshots({ rejected }: TrafficOpsStatus) {
@@ -108,7 +97,7 @@ function rejectedSnapshots({ rejected }: TrafficOpsStatus) {
 }
 
 /** Counts the caches by state. `down` means REPORTED but not available, as in `/api/cache-down-count`. */
-export function countCaches(source: CountedCaches): CacheCounts {
+export function countCaches(source: CountedCaches) {
   const { isAvailable, isDisputed, marksOf, bandwidthKbps, capacityKbps, usage, nowMs } = source;
   const caches = { all: source.caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
   const protection = { kept: 0, held: 0, outliers: 0 };

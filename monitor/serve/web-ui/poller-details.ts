@@ -1,5 +1,7 @@
 /** The part of a cache's details that only a monitor that polls it has. */
+
 import { cacheName } from '../../../common/ids.ts';
+import type { Limit } from '../../api/shared-schemas.ts';
 import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import type { Poller } from '../../fleet/values/values-format.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
@@ -8,7 +10,7 @@ import { shownValues, substituteOf } from '../cache-values.ts';
 import { marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
 import { type FromPoller, measuredDetail, NOT_FORWARDED, peerVerdicts } from './caches.ts';
-import { type Limit, limitsOf } from './limits.ts';
+import { limitsOf } from './limits.ts';
 
 export const limitsOfCache = (served: Served, state: CacheState): readonly Limit[] =>
   limitsOf(state, {

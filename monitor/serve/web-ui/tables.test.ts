@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
+import { cacheTableFields } from '../../api/cache-routes.ts';
 import { ownValues } from '../../fleet/values/cache-values.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
@@ -19,9 +20,9 @@ import {
 import type { Reply } from '../http/reply.ts';
 import { parseQuery } from '../http/url.ts';
 import { NO_MARKS } from '../protection-marks.ts';
-import { cacheDetail, cacheHistory, cacheTable, cacheTableFields } from './caches.ts';
+import { cacheDetail, cacheHistory, cacheTable } from './caches.ts';
 import { type ServiceTableSource, serviceTableParts } from './delivery-services.ts';
-import { type CountedCaches, countCaches, type Overview, overviewText } from './overview.ts';
+import { type CountedCaches, countCaches, type OverviewSource, overviewText } from './overview.ts';
 
 const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
 const demo = deliveryServiceId('demo');
@@ -290,6 +291,7 @@ describe('the table of delivery services', () => {
       {
         xmlId: 'demo',
         type: null,
+        since: null,
         isAvailable: true,
         reason: '',
         caches: 3,
@@ -303,6 +305,7 @@ describe('the table of delivery services', () => {
       {
         xmlId: 'lonely',
         type: null,
+        since: null,
         isAvailable: false,
         reason: '',
         caches: 0,
@@ -335,8 +338,8 @@ it('if many caches of a delivery service are down, only the first ones are named
 });
 
 describe('the overview', () => {
-  const overview = (source: Overview & CountedCaches) => overviewText(source, countCaches(source));
-  const document = (changes: Partial<Overview & CountedCaches> = {}) =>
+  const overview = (source: OverviewSource & CountedCaches) => overviewText(source, countCaches(source));
+  const document = (changes: Partial<OverviewSource & CountedCaches> = {}) =>
     JSON.parse(
       overview({
         routers: { ageMs: null, monitor: null, addresses: { count: 0, first: [] } },

@@ -1,8 +1,8 @@
 /** Shows a cache's availability and outages for a day and a week. */
 
-import type { Availability, CacheHistory } from '../types.ts';
 import { element } from './dom.ts';
 import { duration, plural, shareText } from './format.ts';
+import type { Availability, CacheHistory } from './types.ts';
 
 const DAY_MS = 86_400_000;
 

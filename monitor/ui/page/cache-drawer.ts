@@ -1,6 +1,5 @@
 /** The side panel with the details of one cache: reads them, and puts their parts together. */
 
-import type { Cache, CacheDetail, CacheHistory, Change, MonitorGroups, PeerStates } from '../types.ts';
 import { drawAvailability } from './cache-availability.ts';
 import { drawConfiguration, drawInterfaces, drawLastPolls } from './cache-facts.ts';
 import { drawPolls } from './cache-polls.ts';
@@ -13,6 +12,7 @@ import { asIncident, changeWords, incidentTexts } from './incident-texts.ts';
 import { monitorNow, Reader, read } from './monitor-api.ts';
 import { writeState } from './page-state.ts';
 import { isPolledBySite } from './sites.ts';
+import type { Cache, CacheDetail, CacheHistory, Change, MonitorGroups, PeerStates } from './types.ts';
 
 /** A link leads to the remaining events. */
 const MAX_EVENTS = 12;

@@ -1,10 +1,10 @@
 /** The lower part of a cache's details: interfaces, configuration and the last polls. */
 
-import type { CacheDetail, PollerDetail } from '../types.ts';
 import { element } from './dom.ts';
 import { ago, bitRate, interval } from './format.ts';
 import { protectionList } from './protection.ts';
 import { causeFirst } from './reasons.ts';
+import type { CacheDetail, PollerDetail } from './types.ts';
 
 export const pair = (name: string, value: string) =>
   element('div', {}, element('dt', {}, name), element('dd', {}, value));

@@ -1,8 +1,8 @@
 /** Shows how close a cache is to each limit that can take it down. */
 
-import type { Limit } from '../types.ts';
 import { element, meter } from './dom.ts';
 import { bitRate, count } from './format.ts';
+import type { Limit } from './types.ts';
 
 export interface LimitLine {
   readonly name: string;

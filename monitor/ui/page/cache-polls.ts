@@ -1,9 +1,9 @@
 /** Shows the recent health polls of a cache, from whichever monitor polls it. */
 
-import type { CacheHistory, HistoryPoll } from '../types.ts';
 import { sparkline, verdictBand } from './chart.ts';
 import { element } from './dom.ts';
 import { bitRate, decimal, interval, moment, plural } from './format.ts';
+import type { CacheHistory, HistoryPoll } from './types.ts';
 
 /**
  * Counts the polls by their result. A cache can stay up without an answer, if another monitor reaches it.

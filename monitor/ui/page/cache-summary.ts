@@ -1,9 +1,9 @@
 /** The top of a cache's details: its state, the cause, and how close it is to its limits. */
 
-import type { Cache, CacheDetail } from '../types.ts';
 import { pair } from './cache-facts.ts';
 import { drawLimits } from './cache-limits.ts';
-import { conditionOf, hasWarning, newCache } from './cache-table.ts';
+import { conditionOf, newCache } from './cache-rows.ts';
+import { hasWarning } from './cache-table.ts';
 import { disputeNote, reasonOf, unconfirmedNote } from './cache-texts.ts';
 import { wordsOf } from './caches-view.ts';
 import { useOfCache } from './capacity.ts';
@@ -11,6 +11,7 @@ import { element } from './dom.ts';
 import { bitRate, count, decimal, duration, moment, percent } from './format.ts';
 import { errorPercent, protectionNotes } from './protection.ts';
 import { silenceLinks } from './silence.ts';
+import type { Cache, CacheDetail } from './types.ts';
 
 /** Returns the table's row if it agrees with the details. The table may be older, or not loaded yet. */
 export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
@@ -22,7 +23,11 @@ export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
   if (row?.condition === condition) return row;
   return {
     ...newCache(name),
-    ...{ status, condition, keptBy, errorShare, typicalErrorShare },
+    status,
+    condition,
+    keptBy,
+    errorShare,
+    typicalErrorShare,
     heldFor: hold?.reason ?? null,
     limitKbps: row?.limitKbps ?? null,
     own: own?.isAvailable ?? null,

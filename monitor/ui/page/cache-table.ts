@@ -1,18 +1,9 @@
 /**
- * The data behind the table of caches: parsing, filtering, sorting and counting. Each cache has one object
+ * The data behind the table of caches: filtering, sorting and counting. Each cache has one object
  * that is updated in place, so that 5,000 caches cost only a few milliseconds.
  */
 
-import type {
-  Cache,
-  CacheFilter,
-  CacheIndexDocument,
-  CacheRow,
-  CacheTableDocument,
-  Condition,
-  Pickable,
-  SortKey,
-} from '../types.ts';
+import { cacheOf, readRows } from './cache-rows.ts';
 import { reasonOf } from './cache-texts.ts';
 import { useOfCache } from './capacity.ts';
 import { wordsIn } from './format.ts';
@@ -20,15 +11,17 @@ import { NameSet } from './names.ts';
 import { isOutlier } from './protection.ts';
 import { causeFirst } from './reasons.ts';
 import { ageRank, sortedBy } from './sorting.ts';
+import type {
+  Cache,
+  CacheFilter,
+  CacheIndexDocument,
+  CacheTableDocument,
+  Pickable,
+  SortKey,
+} from './types.ts';
 
 /** Worst first. */
 const RANK = { down: 0, waiting: 1, out: 2, available: 3 };
-
-export function conditionOf(state: string, status: string): Condition {
-  if (state === 'available') return 'available';
-  if (status !== 'REPORTED' && status !== 'ONLINE') return 'out';
-  return state === 'down' ? 'down' : 'waiting';
-}
 
 export class CacheTable {
   #caches = new Map<string, Cache>();
@@ -45,73 +38,19 @@ export class CacheTable {
   }
 
   /** Loads a new table. Caches that are still there keep their object. */
-  update({ fields, cachegroups, rows, disputed = [] }: CacheTableDocument, nowMs: number) {
+  update(document: CacheTableDocument, nowMs: number) {
+    const { cachegroups, rows, disputed } = document;
     const disputes = new Set(disputed);
-    const at = Object.fromEntries(fields.map((field, index) => [field, index]));
-    const cell = <Field extends keyof CacheRow>(row: unknown[], field: Field) =>
-      row[at[field] ?? -1] as CacheRow[Field];
     const before = this.#caches;
     const caches = new Map<string, Cache>();
     let hasNewNames = rows.length !== before.size;
-    for (const row of rows) {
-      const name = String(cell(row, 'name'));
-      const known = before.get(name);
-      hasNewNames ||= known === undefined;
-      const status = String(cell(row, 'status'));
-      const condition = conditionOf(cell(row, 'state'), status);
-      const own = cell(row, 'own') ?? null;
-      const keptBy = cell(row, 'keptBy') ?? null;
-      const typicalErrorShare = cell(row, 'typicalErrorShare') ?? null;
-      const isOverruled = keptBy === null && own !== null && own !== (condition === 'available');
-      const isDisputed = disputes.has(name) || isOverruled;
-      const upFrom = condition === 'available' ? (cell(row, 'upFrom') ?? null) : null;
-      const cache = known ?? newCache(name);
-      if (known !== undefined && known.condition !== condition) cache.changedMs = nowMs;
-      const cachegroup = cachegroups[cell(row, 'cachegroup')] ?? '';
-      const type = String(cell(row, 'type'));
-      const reason = String(cell(row, 'reason'));
-      if (
-        cache.reason !== reason ||
-        cache.cachegroup !== cachegroup ||
-        cache.status !== status ||
-        cache.isDisputed !== isDisputed ||
-        cache.upFrom !== upFrom ||
-        isOutlier(cache) !== (typicalErrorShare !== null) ||
-        cache.type !== type
-      ) {
-        const marks = [
-          isDisputed && 'disputed',
-          upFrom !== null && 'path lost',
-          typicalErrorShare !== null && '5xx',
-        ]
-          .filter(Boolean)
-          .join(' ');
-        // A search finds the words on the screen as well as those in the logs.
-        const reasons = `${reason} ${causeFirst(reason)}`;
-        cache.searched = `${name} ${cachegroup} ${type} ${status} ${reasons} ${marks}`.toLowerCase();
-      }
-      Object.assign(cache, { cachegroup, type, status, condition, own, isDisputed, upFrom, reason });
-      cache.keptBy = keptBy;
-      cache.isUnconfirmed =
-        cell(row, 'isUnconfirmed') === true && status === 'REPORTED' && condition !== 'waiting';
-      cache.peerReason = cell(row, 'peerReason') ?? null;
-      cache.downFamily = cell(row, 'downFamily') ?? null;
-      cache.familyError = cell(row, 'familyFailure')?.error ?? null;
-      cache.heldFor = cell(row, 'heldFor') ?? null;
-      cache.errorShare = cell(row, 'errorShare') ?? null;
-      cache.typicalErrorShare = typicalErrorShare;
-      cache.sinceMs = cell(row, 'sinceMs');
-      cache.isLonger = cell(row, 'isLonger');
-      cache.ipv4 = cell(row, 'ipv4');
-      cache.ipv6 = cell(row, 'ipv6');
-      cache.loadAverage = cell(row, 'loadAverage');
-      cache.kbps = cell(row, 'kbps');
-      cache.capacityKbps = cell(row, 'capacityKbps');
-      cache.limitKbps = cell(row, 'limitKbps') ?? null;
-      cache.connections = cell(row, 'connections');
-      cache.healthMs = cell(row, 'healthMs');
-      cache.lastPollMs = cell(row, 'lastPollMs');
-      caches.set(name, cache);
+    for (const row of readRows(document)) {
+      const cache = cacheOf(row, cachegroups[row.cachegroup], disputes.has(row.name));
+      cache.searched = searchedText(cache);
+      const known = before.get(row.name);
+      if (known === undefined) hasNewNames = true;
+      else cache.changedMs = known.condition === cache.condition ? known.changedMs : nowMs;
+      caches.set(row.name, known === undefined ? cache : Object.assign(known, cache));
     }
     this.#caches = caches;
     if (hasNewNames) this.names.caches = new NameSet(caches.keys());
@@ -120,39 +59,12 @@ export class CacheTable {
   }
 }
 
-export function newCache(name: string): Cache {
-  return {
-    name,
-    cachegroup: '',
-    type: '',
-    status: '',
-    condition: 'waiting',
-    own: null,
-    isDisputed: false,
-    isUnconfirmed: false,
-    upFrom: null,
-    keptBy: null,
-    heldFor: null,
-    errorShare: null,
-    typicalErrorShare: null,
-    sinceMs: null,
-    isLonger: false,
-    ipv4: null,
-    ipv6: null,
-    loadAverage: null,
-    kbps: null,
-    capacityKbps: 0,
-    limitKbps: null,
-    connections: null,
-    healthMs: 0,
-    lastPollMs: null,
-    reason: '',
-    peerReason: null,
-    downFamily: null,
-    familyError: null,
-    searched: name.toLowerCase(),
-    changedMs: 0,
-  };
+/** A search finds the words on the screen as well as those in the logs. */
+function searchedText(cache: Cache) {
+  const { name, cachegroup, type, status, reason, isDisputed, upFrom } = cache;
+  const marks = [isDisputed && 'disputed', upFrom !== null && 'path lost', isOutlier(cache) && '5xx'];
+  const words = [name, cachegroup, type, status, reason, causeFirst(reason), ...marks];
+  return words.filter(Boolean).join(' ').toLowerCase();
 }
 
 function matchesState(cache: Cache, picked: Pickable) {

@@ -1,8 +1,8 @@
 /** The state of a cache and its cause in words, for the table and the details. */
 
-import type { Cache, Condition } from '../types.ts';
 import { outlierText } from './protection.ts';
 import { causeFirst } from './reasons.ts';
+import type { Cache, Condition } from './types.ts';
 
 /** Returns the cause of a cache's state, followed by who saw it and who disagrees. */
 export function reasonOf(cache: Cache) {
@@ -29,12 +29,12 @@ const WITHOUT_REASON: Record<Exclude<Condition, 'out'>, string> = {
   down: 'reported down by another monitor',
 };
 
-function pollText({ condition, status, reason, downFamily, familyError, keptBy }: Cache) {
+function pollText({ condition, status, reason, downFamily, familyFailure, keptBy }: Cache) {
   if (reason === '') return condition === 'out' ? `set to ${status}` : WITHOUT_REASON[condition];
   if (downFamily === null || keptBy !== null) return causeFirst(reason);
   // Polls alternate between the IP families, so `reason` has the failure only half of the time.
   const [down, up] = downFamily === 'ipv4' ? ['IPv4', 'IPv6'] : ['IPv6', 'IPv4'];
-  const cause = causeFirst(familyError ?? reason);
+  const cause = causeFirst(familyFailure?.error ?? reason);
   return `${cause === 'available' ? 'down' : cause} over ${down}; available over ${up}`;
 }
 

@@ -1,8 +1,8 @@
 /** Lists what each monitor and group says about one cache. */
 
-import type { CacheDetail, MonitorGroups, Opinion, PeerStates } from '../types.ts';
 import { element } from './dom.ts';
 import { causeFirst, readReason } from './reasons.ts';
+import type { CacheDetail, MonitorGroups, Opinion, PeerStates } from './types.ts';
 
 export interface VerdictRow {
   readonly who: string;

@@ -1,6 +1,5 @@
 /** The table of cachegroups. Clicking one lists its caches. */
 
-import type { Cache, CachegroupSortKey, PageState } from '../types.ts';
 import { type Cachegroup, cachegroupsOf, knownCapacity, pickCachegroups } from './cachegroups.ts';
 import { conditionWords } from './caches-view.ts';
 import { hasFailed, levelOf, loadOf, sendingOf, survivalOf, tierOf, useOf } from './capacity.ts';
@@ -8,6 +7,7 @@ import { remarksOn, survivalText, usePercent, useText } from './capacity-texts.t
 import { byId, element, followRowLinks, meter, replaceChanged, setAttribute, setText } from './dom.ts';
 import { bitRate, count, plural } from './format.ts';
 import { cachegroupSortKeys, initialState, linkToFullest } from './page-state.ts';
+import type { Cache, CachegroupSortKey, PageState } from './types.ts';
 
 /** The number of rows at first, and of those that "Show more" adds. */
 const ROWS = 200;

@@ -1,10 +1,10 @@
 /** The data behind the table of cachegroups. */
 
-import type { CachegroupSortKey, PageState } from '../types.ts';
 import type { Load, MeasuredCache } from './capacity.ts';
 import { hasFailed, loadsByCachegroup, NEARLY_FULL, sendingOf, survivalOf, useOf } from './capacity.ts';
 import { wordsIn } from './format.ts';
 import { sortedBy } from './sorting.ts';
+import type { CachegroupSortKey, PageState } from './types.ts';
 
 export interface Cachegroup extends Load {
   readonly name: string;

@@ -1,13 +1,5 @@
 /** The Caches view: applies the filters to the table and shows the result. */
 
-import type {
-  Cache,
-  CacheIndexDocument,
-  CacheTableDocument,
-  DeliveryService,
-  PageState,
-  SortKey,
-} from '../types.ts';
 import { CacheIndex, CacheTable, countCaches, pick } from './cache-table.ts';
 import { CachesView, conditionWords } from './caches-view.ts';
 import { levelOf, loadOf } from './capacity.ts';
@@ -20,6 +12,14 @@ import { initialState, writeState } from './page-state.ts';
 import { keptNotice, outlierNotice } from './protection.ts';
 import { conditionOfService } from './services-view.ts';
 import { silenceLinks } from './silence.ts';
+import type {
+  Cache,
+  CacheIndexDocument,
+  CacheTableDocument,
+  DeliveryService,
+  PageState,
+  SortKey,
+} from './types.ts';
 
 /** These filters stay hidden until a cache matches. */
 const RARE_FILTERS = ['path-lost', 'kept', 'held', 'errors'] as const;

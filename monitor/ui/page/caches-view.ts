@@ -1,6 +1,5 @@
 /** Renders the header and rows of the table of caches. */
 
-import type { Cache, Condition, Since, SortKey } from '../types.ts';
 import { type CacheTable, hasWarning, sinceOf } from './cache-table.ts';
 import { reasonOf } from './cache-texts.ts';
 import { useOfCache } from './capacity.ts';
@@ -10,6 +9,7 @@ import { bitRate, count, dateAndTime, decimal, interval, lastingText, percent } 
 import { monitorNow } from './monitor-api.ts';
 import { NameSet } from './names.ts';
 import { errorPercent, isOutlier } from './protection.ts';
+import type { Cache, Condition, Since, SortKey } from './types.ts';
 import { VirtualList } from './virtual-list.ts';
 
 /** Each condition has a symbol and a label, so that it does not depend on colour. */

@@ -1,9 +1,9 @@
 /** Describes how full the CDN and its cachegroups are. */
 
-import type { Overview } from '../types.ts';
 import { type Load, levelOfUse, sendingOf, survivalOf, type UseLevel, useOf } from './capacity.ts';
 import { bitRate, count, percent, plural } from './format.ts';
 import { NameSet, shownText } from './names.ts';
+import type { Overview } from './types.ts';
 
 export const usePercent = percent;
 

@@ -2,7 +2,7 @@
  * How full a set of caches is, by the rule of the capacity alerts. The monitor uses this module too, so it must
  * not use the DOM.
  */
-import type { Cache } from '../cache-types.ts';
+import type { Cache, Usage } from './types.ts';
 
 /** The thresholds of TrafficMonitorCachegroupNearlyFull and TrafficMonitorCachegroupFull. */
 export const NEARLY_FULL = 0.8;
@@ -111,14 +111,7 @@ export function survivalOf(load: Load): Survival {
 const MAX_NAMED = 5;
 
 /** The state of the whole CDN, including the problems that its total would hide. */
-export interface CdnLoad extends Pick<Load, 'demandKbps' | 'usableKbps' | 'unmeasured'> {
-  /** True if the CDN has edges and none is available. Mids cannot replace them. */
-  readonly hasNoEdge: boolean;
-  /** The cachegroups that are at least nearly full, the fullest first. */
-  readonly full: { readonly count: number; readonly first: readonly { name: string; use: number }[] };
-  /** The cachegroups in which failures have left no cache. */
-  readonly failed: { readonly count: number; readonly first: readonly string[] };
-}
+export type CdnLoad = Omit<Usage, 'kbps' | 'capacityKbps' | 'availableCapacityKbps'>;
 
 export function cdnLoadOf(caches: readonly MeasuredCache[]): CdnLoad {
   const { demandKbps, usableKbps, unmeasured } = loadOf(caches);
@@ -133,6 +126,7 @@ export function cdnLoadOf(caches: readonly MeasuredCache[]): CdnLoad {
     demandKbps,
     usableKbps,
     unmeasured,
+    // Mids cannot replace the edges.
     hasNoEdge: edges.length > 0 && !edges.some(({ condition }) => condition === 'available'),
     full: { count: full.length, first: full.slice(0, MAX_NAMED) },
     failed: { count: failed.length, first: failed.sort().slice(0, MAX_NAMED) },

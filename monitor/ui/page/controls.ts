@@ -3,9 +3,9 @@
  * the page state that a control sets.
  */
 
-import type { PageState, ViewName } from '../types.ts';
 import { byId, element, setAttribute, setText } from './dom.ts';
 import { viewKeys, views } from './page-state.ts';
+import type { PageState, ViewName } from './types.ts';
 
 const keyOf = (control: Element) =>
   control.closest('[data-key]')?.getAttribute('data-key') as keyof PageState;

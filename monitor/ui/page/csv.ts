@@ -1,5 +1,12 @@
 /** Exports tables as CSV files (RFC 4180). */
 
+import { type Cachegroup, knownCapacity } from './cachegroups.ts';
+import { survivalOf, useOf, useOfCache } from './capacity.ts';
+import { element } from './dom.ts';
+import { visible } from './format.ts';
+import { healthOf, stateOf } from './groups.ts';
+import { monitorNow } from './monitor-api.ts';
+import { conditionOfService } from './services-view.ts';
 import type {
   Cache,
   CdnPoint,
@@ -8,14 +15,7 @@ import type {
   FailedCache,
   GroupMember,
   MonitorGroup,
-} from '../types.ts';
-import { type Cachegroup, knownCapacity } from './cachegroups.ts';
-import { survivalOf, useOf, useOfCache } from './capacity.ts';
-import { element } from './dom.ts';
-import { visible } from './format.ts';
-import { healthOf, stateOf } from './groups.ts';
-import { monitorNow } from './monitor-api.ts';
-import { conditionOfService } from './services-view.ts';
+} from './types.ts';
 
 export type Cell = string | number | boolean | null | undefined;
 

@@ -1,6 +1,5 @@
 /** The CDN's events, newest first: in the sidebar and in the Events view. */
 
-import type { Change, Incident, MonitorEvent, PageState } from '../types.ts';
 import { byId, setAttribute, setText } from './dom.ts';
 import { count, dayAndTime, moment } from './format.ts';
 import type { OpenIncident } from './incidents.ts';
@@ -17,6 +16,7 @@ import {
   rangeOf,
   rangeQuery,
 } from './time-filter.ts';
+import type { Change, Incident, MonitorEvent, PageState } from './types.ts';
 
 export const noEventFilters = { only: '', event: '', eventCache: '', cachegroup: '', ...allTimes } as const;
 

@@ -1,7 +1,7 @@
 /** Formats numbers and times for display. */
 
-import type { Availability, Since } from '../types.ts';
 import { FULL, NEARLY_FULL } from './capacity.ts';
+import type { Availability, Since } from './types.ts';
 
 /** Formats a bit rate with three digits and a unit. */
 export function bitRate(kbps: number | null) {

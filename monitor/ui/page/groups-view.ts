@@ -1,6 +1,5 @@
 /** The Groups view: which monitors are live, which group polls what, and which handovers are in progress. */
 
-import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
 import { duration, lastingText, visible } from './format.ts';
 import {
@@ -17,6 +16,7 @@ import {
 import { monitorNow } from './monitor-api.ts';
 import { causeFirst } from './reasons.ts';
 import { describeOtherSite, describeSite, otherSiteOf } from './sites.ts';
+import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from './types.ts';
 
 /** A group's data counts as stale after this long. */
 const STALE_MS = 5000;

@@ -1,7 +1,7 @@
 /** Interprets `/api/monitor-groups`: which group polls what, and which members are live. */
 
-import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from '../types.ts';
 import { ageRank, sortedBy } from './sorting.ts';
+import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from './types.ts';
 
 /** Maps each cachegroup to the group that polls it, or to both during a handover. Empty in legacy mode. */
 export function pollersOf(document: MonitorGroups | null): ReadonlyMap<string, string> {

@@ -1,11 +1,11 @@
 /** History charts for one cache in its details, and for the whole CDN in the Trends view. */
 
-import type { CachePoint, CdnPoint, Trend, TrendRange } from '../types.ts';
 import { availabilityChart, chart, fitSpan, sparkline, withGaps } from './chart.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
 import { bitRate, count, decimal } from './format.ts';
 import { monitorNow } from './monitor-api.ts';
 import { coverageOf } from './time-filter.ts';
+import type { CachePoint, CdnPoint, Trend, TrendRange } from './types.ts';
 
 export function drawTrend({ points, stepMs }: Trend<CachePoint>, isAvailableNow: boolean | null = null) {
   if (points.length === 0) return [element('p', { class: 'quiet' }, 'No history yet.')];

@@ -1,8 +1,8 @@
 /** The words for an incident: what changed and why, then whom it affects. */
 
-import type { Change, ChangeKind, Incident, SubjectKind } from '../types.ts';
 import { count, listOf } from './format.ts';
 import { causeFirst } from './reasons.ts';
+import type { Change, ChangeKind, Incident, SubjectKind } from './types.ts';
 
 export const changeWords: Record<ChangeKind, { sign: string; word: string; condition: string }> = {
   down: { sign: '▼', word: 'down', condition: 'down' },

@@ -3,11 +3,11 @@
  * expanded.
  */
 
-import type { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from '../types.ts';
 import { element, placeInOrder, replaceChanged, setAttribute } from './dom.ts';
 import { count, dateAndTime, wordsIn } from './format.ts';
 import { asIncident, changeWords, incidentTexts, isCause } from './incident-texts.ts';
 import { eventStatus, readReason } from './reasons.ts';
+import type { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from './types.ts';
 
 export { asIncident };
 

@@ -1,6 +1,6 @@
 /** Gets data from the monitor: polled routes, the event stream and the monitor's clock. */
 
-import type { MonitorEvent } from '../types.ts';
+import type { MonitorEvent } from './types.ts';
 
 const TIMEOUT_MS = 8000;
 

@@ -1,11 +1,11 @@
 /** The table of the caches that have failed most. Clicking one opens its details. */
 
-import type { FailedCache, OutagesDocument, PageState } from '../types.ts';
 import { byId, element, followRowLinks, replaceChanged, setAttribute, setText } from './dom.ts';
 import { count, dayAndTime, duration, moment, plural, shareText } from './format.ts';
 import { monitorNow, Reader } from './monitor-api.ts';
 import { initialState, writeState } from './page-state.ts';
 import { causeFirst } from './reasons.ts';
+import type { FailedCache, OutagesDocument, PageState } from './types.ts';
 
 /** The monitor sends this many of the worst in each order, so further rows would have gaps. */
 const ROWS = 100;

@@ -1,5 +1,6 @@
 /** The page state, and its form as a URL fragment: `#caches?state=down&q=london`. */
 
+import { parseMinute } from './time-filter.ts';
 import type {
   CachegroupSortKey,
   EventChoice,
@@ -11,8 +12,7 @@ import type {
   SortKey,
   TrendRange,
   ViewName,
-} from '../types.ts';
-import { parseMinute } from './time-filter.ts';
+} from './types.ts';
 
 export const views: readonly ViewName[] = [
   'caches',

@@ -1,7 +1,7 @@
 /** The texts about kept, held and outlier caches; see docs/protection.md. */
 
-import type { Cache, CacheDetail, Protection } from '../types.ts';
 import { count, duration, listOf, moment, percent, plural, roughly } from './format.ts';
+import type { Cache, CacheDetail, Protection } from './types.ts';
 
 /** Returns true if a cache serves far more 5xx than its cachegroup, or is ejected for that. */
 export const isOutlier = ({ typicalErrorShare }: Cache) => typicalErrorShare !== null;

@@ -1,7 +1,7 @@
 /** Answers "are routers asking?", for the tile and the `status` command. */
 
-import type { Overview } from '../types.ts';
 import { listOf, plural, roughly } from './format.ts';
+import type { Overview } from './types.ts';
 
 /** Routers ask every few seconds, and news of another monitor takes some seconds more. */
 const SILENT_MS = 60_000;

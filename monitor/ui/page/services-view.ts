@@ -1,12 +1,12 @@
 /** The table of delivery services. Clicking one lists its caches. */
 
-import type { Condition, DeliveryService, PageState, ServiceSortKey } from '../types.ts';
 import { conditionWords, showSince } from './caches-view.ts';
 import { byId, element, meter, replaceChanged, setAttribute, setText } from './dom.ts';
 import { bitRate, count, wordsIn } from './format.ts';
 import { initialState, serviceSortKeys, writeState } from './page-state.ts';
 import { silenceLinks } from './silence.ts';
 import { ageRank, sortedBy } from './sorting.ts';
+import type { Condition, DeliveryService, PageState, ServiceSortKey } from './types.ts';
 
 /** Further rows are available through the search and the CSV file. */
 const MAX_ROWS = 500;

@@ -1,7 +1,7 @@
 /** Links to a new silence in Alertmanager. */
 
-import type { Overview } from '../types.ts';
 import { element } from './dom.ts';
+import type { Overview } from './types.ts';
 
 type SilencedLabel = 'cache' | 'cachegroup' | 'delivery_service';
 

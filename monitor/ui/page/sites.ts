@@ -2,10 +2,10 @@
  * Interprets the member `site` of `/api/monitor-groups`: this monitor's site, and what it knows of the others.
  */
 
-import type { MonitorGroup, MonitorGroups, OtherSite, Site } from '../types.ts';
 import { dateAndTime, duration } from './format.ts';
 import { healthOf } from './groups.ts';
 import { causeFirst } from './reasons.ts';
+import type { MonitorGroup, MonitorGroups, OtherSite, Site } from './types.ts';
 
 /** The same as in the alert TrafficMonitorSiteCertificateExpiring. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;

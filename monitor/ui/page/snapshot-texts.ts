@@ -1,8 +1,8 @@
 /** Describes the snapshot in force, and why a newer one is not. */
 
-import type { Overview } from '../types.ts';
 import { ago, dateAndTime, duration, moment } from './format.ts';
 import { withPeriod } from './reasons.ts';
+import type { Overview } from './types.ts';
 
 /** The threshold of TrafficMonitorSnapshotStale. */
 const STALE_MS = 600_000;

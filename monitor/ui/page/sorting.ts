@@ -1,6 +1,6 @@
 /** Sorts the rows of a table. */
 
-import type { Since } from '../types.ts';
+import type { Since } from './types.ts';
 
 const compare = (a: string | number, b: string | number) => (a < b ? -1 : a > b ? 1 : 0);
 

@@ -2,7 +2,6 @@
  * The browser tab's title and icon, and the "live" indicator. They must never look healthier than the CDN is.
  */
 
-import type { MonitorGroups, Overview } from '../types.ts';
 import { FULL } from './capacity.ts';
 import { usePercent } from './capacity-texts.ts';
 import { byId, setAttribute, setText } from './dom.ts';
@@ -10,6 +9,7 @@ import { count, plural, visible } from './format.ts';
 import { healthOf, lossOf, lostPeersOf } from './groups.ts';
 import { haveRoutersStopped } from './routers.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
+import type { MonitorGroups, Overview } from './types.ts';
 
 /** The page is not live after this long without a response, which is two missed requests. */
 const LIVE_MS = 6000;

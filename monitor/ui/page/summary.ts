@@ -1,6 +1,5 @@
 /** The top of the page: the monitor's identity, the state of the CDN, and warnings about the data shown. */
 
-import type { GroupMember, MonitorGroups, Overview } from '../types.ts';
 import { FULL } from './capacity.ts';
 import { capacityTile, partialText, usePercent } from './capacity-texts.ts';
 import { byId, element, replaceChanged, setAttribute, setMeter, setText } from './dom.ts';
@@ -14,6 +13,7 @@ import { routersTile } from './routers.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
 import { snapshotNotice, snapshotTile } from './snapshot-texts.ts';
 import { hasNoResults } from './status.ts';
+import type { GroupMember, MonitorGroups, Overview } from './types.ts';
 
 const NO_CONFIGURATION = 'no configuration';
 

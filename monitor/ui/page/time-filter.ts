@@ -1,7 +1,7 @@
 /** The time filter of the Events view. */
 
-import type { PageState, Period } from '../types.ts';
 import { dayAndTime, duration, plural } from './format.ts';
+import type { PageState, Period } from './types.ts';
 
 export type TimeFilter = Pick<PageState, 'period' | 'from' | 'to'>;
 

@@ -1,6 +1,6 @@
 import type { RequestListener } from 'node:http';
 import type { TestContext } from 'node:test';
-import { cacheTableFields } from '../../../serve/web-ui/caches.ts';
+import { cacheTableFields } from '../../../api/cache-routes.ts';
 import { httpServer } from '../../../testing/servers.ts';
 import { askStatus } from '../status.ts';
 

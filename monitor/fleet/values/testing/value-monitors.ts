@@ -40,14 +40,21 @@ export class ValueMonitors {
       name: groupName(group),
       cachegroups: [],
       members: members.map(([name, { server }]) => ({
-        ...{ name: monitorName(name), host: '127.0.0.1' },
+        name: monitorName(name),
+        host: '127.0.0.1',
         port: (server.address() as AddressInfo).port,
       })),
     }));
     for (const [name, { exchange, links }] of all.#monitors) {
       const document: AssignmentDocument = {
-        ...{ version: 1, revision: 1, cdn: cdnName('cdn'), group: groupName(groupOf(name)) },
-        ...{ redundancy: 'All', groups, handovers: [], failovers: [] },
+        version: 1,
+        revision: 1,
+        cdn: cdnName('cdn'),
+        group: groupName(groupOf(name)),
+        redundancy: 'All',
+        groups,
+        handovers: [],
+        failovers: [],
       };
       links.apply(groups, document.group);
       exchange.apply({ document, site: null, peerIntervalMs: PEER_INTERVAL_MS });
@@ -94,7 +101,10 @@ export class ValueMonitors {
     const states = new Map(caches.map((cache) => [cache, stateOf(cache, null)]));
     const links = new Links({ self: monitorName(self), userAgent: self, now: () => this.nowMs });
     const exchange = new ValuesExchange({
-      ...{ self, links, isDeveloperMonitor: false, now: () => this.nowMs },
+      self,
+      links,
+      isDeveloperMonitor: false,
+      now: () => this.nowMs,
       states: { sorted: [...states.values()], get: (cache) => states.get(cache) },
       checksOf: (cache) => {
         const values = this.checks.get(`${self} ${cache}`);
@@ -105,12 +115,12 @@ export class ValueMonitors {
     });
     const app = createDataApp({
       routes: valuesRoutes({ groups: { values: exchange } } as unknown as Served, 'main'),
-      ...{ streams: new Map(), requestCounters: new RequestCounters(), gateClosedReason: () => null },
-      ...{
-        onError: (message) => this.warnings.push(message),
-        accessLog: () => null,
-        writeTimeoutMs: () => 0,
-      },
+      streams: new Map(),
+      requestCounters: new RequestCounters(),
+      gateClosedReason: () => null,
+      onError: (message) => this.warnings.push(message),
+      accessLog: () => null,
+      writeTimeoutMs: () => 0,
     });
     const server = createServer((request, response) => {
       const reader = request.headers['user-agent'] ?? '';

@@ -1,0 +1,250 @@
+/** The reports that monitors exchange in distributed mode. */
+import type { Findings, Measurement } from '../health/cause.ts';
+import { goError, json, NO_PLAN, NOT_DISTRIBUTED, type RouteDescription } from './operation.ts';
+import {
+  about,
+  atMost,
+  boolean,
+  integer,
+  list,
+  named,
+  natural,
+  nullable,
+  number,
+  object,
+  refined,
+  type Shape,
+  string,
+  timeMs,
+  tuple,
+  unchecked,
+} from './shapes.ts';
+import { family, stay } from './shared-schemas.ts';
+
+/** More would not fit into the request line that proxies allow. */
+export const MAX_CHECK_REQUESTS = 100;
+
+export const FLAGS = {
+  FAILED: 1,
+  UNHEALTHY: 2,
+  CHECK: 4,
+  CONFIRMED: 8,
+  /** The observation behind a state that no monitor can confirm now. */
+  LAST_STATE: 16,
+  POLLS_BOTH: 32,
+  /** These two mark scheduled polls. They come with `CHECK`, so that version 0.2.0 lets them lift no overload. */
+  LACKS_RATES: 64,
+  LACKS_STATISTICS: 128,
+} as const;
+
+/** Asks a monitor to poll a cache, unless it has since the doubt began, and then every interval for a while. */
+const checkRequest = tuple([
+  { cache: string() },
+  { family },
+  { ageMs: natural() },
+  { lifetimeMs: natural() },
+]);
+
+export const reportRequest = named(
+  'ObservationsRequest',
+  object(
+    {},
+    {
+      group: string('The group of the monitor that asks.'),
+      monitor: string('The monitor that asks. It is not sent its own observations.'),
+      isWhole: boolean('False to get only changes.'),
+      cursor: integer('The `cursor` of the previous response, or 0. Changes since then are included.'),
+      relay: list(
+        string(),
+        'The groups that the asking monitor cannot poll. Their observations are included.',
+      ),
+      snapshotDate: integer('The date of its snapshot. The statuses of a newer one are included.'),
+      heldBackDate: integer('The same for a snapshot that is held back. Without it, the report has none.'),
+      // Version 0.2.0 sends none.
+      layout: string('The hash of its list of caches. Without it, the changes of all groups are included.'),
+      wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
+      wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
+      checks: atMost(
+        MAX_CHECK_REQUESTS,
+        list(checkRequest, 'The caches that this monitor should poll too, for a second opinion.'),
+      ),
+      site: about(
+        object({
+          split: string('The hash of its split.'),
+          cursorOf: string('The monitor that `cursor` is from.'),
+        }),
+        'Set by another site.',
+      ),
+    },
+  ),
+);
+
+const pathRow = tuple([
+  { key: string('A cachegroup and an IP family.') },
+  { answeredAgeMs: nullable(natural('The last usable answer of any of its caches.')) },
+  { failingAgeMs: nullable(natural('The start of the failures since then.')) },
+  { probeMs: natural('The duration of the last probe, including the time to connect.') },
+]);
+
+const monitorRow = tuple(
+  [
+    { group: string() },
+    { name: string() },
+    { isOlder: boolean('True for a monitor that sends only verdicts.') },
+    { isStarting: boolean() },
+    { heardAgeMs: natural('The last news of it.') },
+    { respondedAgeMs: nullable(natural('The last response that it got from any cache.')) },
+    { paths: list(pathRow) },
+  ],
+  [
+    { takesOver: boolean('True if it takes over the cachegroups for which it is chosen.') },
+    {
+      busyAgeMs: nullable(
+        natural('The last time at which it was short of CPU, or had checks that could not start.'),
+      ),
+    },
+  ],
+);
+
+const findings: Shape<Findings> = object(
+  {},
+  {
+    overload: string('`limit`, `held` or `unmeasured` if a minimum may keep the cache.') as Shape<
+      Findings['overload']
+    >,
+    overloadedOn: list(family, 'The IP families that are down only because of that.'),
+    needs: string('`rates` or `statistics` if a single poll cannot lift the finding.') as Shape<Measurement>,
+    hold: object({
+      errors: nullable(object({ share: number(), typicalShare: number(), limitPercent: number() })),
+      count: natural(),
+      firstMs: timeMs('The start of the first hold in the series'),
+      untilMs: timeMs('The end of this hold'),
+    }),
+    isOnlySlow: boolean('True if the cache passes all checks except the threshold on `queryTime`.'),
+    isDenied: boolean('True if the cache responded with a 4xx status.'),
+    isTooSlow: boolean('True if the response began, but did not end within the timeout.'),
+    upFrom: string('The group that reaches the cache while its poller does not.'),
+    isLastState: boolean(),
+  },
+);
+
+const statuses = object({
+  date: integer('Seconds since 1970.'),
+  statuses: list(tuple([{ status: string() }, { caches: list(string()) }])),
+});
+
+const flagNames = Object.entries(FLAGS).map(
+  ([name, bit]) => `${bit} ${name.toLowerCase().replace('_', ' ')}`,
+);
+
+const observationRow = tuple(
+  [
+    { monitor: natural('An index into `monitors`.') },
+    { verdict: natural('An index into `verdicts`.') },
+    { flags: natural(`A sum of: ${flagNames.join(', ')}.`) },
+    { ageMs: natural() },
+    { sinceAgeMs: nullable(natural('The start of failures, bad health or an overdue poll.')) },
+    { lastPoll: nullable(integer('Relative to `timeMs`.')) },
+    { sequence: integer('Orders the observations of one monitor.') },
+  ],
+  [{ errorsPerMille: natural('The share of 5xx responses.') }],
+);
+
+export const observations = object(
+  {
+    version: integer('Always 1.') as Shape<1>,
+    cdn: string(),
+    // The times in rows are relative to it, which makes them short.
+    timeMs: refined(timeMs("The sender's clock"), 'an integer', Number.isSafeInteger),
+    cursor: integer('For the next request.'),
+    monitors: refined(list(monitorRow, 'The sender is the first.'), 'filled', ({ length }) => length > 0),
+    // A healthy verdict has no findings, and version 0.2.0 sends none.
+    verdicts: list(
+      tuple(
+        [{ isAvailable: boolean() }, { ipv4: boolean() }, { ipv6: boolean() }, { status: string() }],
+        [{ findings }],
+      ),
+    ),
+    caches: list(tuple([{ cache: string() }, { family }, { observations: list(observationRow) }])),
+  },
+  {
+    summaries: list(
+      tuple([
+        { family },
+        {
+          observation: about(
+            observationRow,
+            'Each of the caches has had such a poll, at this time or later.',
+          ),
+        },
+        { runs: list(natural(), 'Pairs: how many caches of the layout to skip, and how many to take.') },
+      ]),
+      'The healthy caches that have no row in `caches`. Only for another group with the same layout.',
+    ),
+    layout: string('The layout of the summaries.'),
+    // Absent up to version 0.3.0.
+    snapshotId: string(
+      'The snapshot whose addresses and ports the rows are about, as in `/api/snapshot-state`.',
+    ),
+    reached: list(string(), 'The groups of `relay` that respond to the sender itself.'),
+    snapshot: about(statuses, 'The statuses in a snapshot that is newer than `snapshotDate`.'),
+    heldBack: about(
+      statuses,
+      'Those in a still newer one that is held back. Caches that it lacks keep theirs.',
+    ),
+    snapshotEntry: unchecked(
+      about(
+        object({ changes: list(string()), user: string() }),
+        'What that snapshot changed, if the sender knows.',
+      ),
+    ),
+    stays: unchecked(list(stay)),
+    starts: unchecked(
+      list(
+        tuple([
+          { monitor: string() },
+          { startedMs: timeMs('The start on its own clock') },
+          { ageMs: natural() },
+          { version: string() },
+          { site: nullable(string()) },
+        ]),
+        'When the sender and other monitors started. Only in whole reports.',
+      ),
+    ),
+    site: about(
+      object(
+        {
+          name: string(),
+          split: string('The hash of its split.'),
+          monitor: string('The monitor that answers.'),
+        },
+        { share: list(string(), 'The cachegroups that it owns. Absent if the request has the same hash.') },
+      ),
+      'Only for another site.',
+    ),
+    askedBy: list(
+      tuple([{ site: string() }, { ageMs: natural() }]),
+      'Only within a site: the last request of each other site.',
+    ),
+  },
+);
+
+export const observationsRoute: RouteDescription = {
+  path: '/api/observations',
+  id: 'getObservations',
+  summary: 'The poll results of this monitor and of those that it hears',
+  description:
+    'Ages are in ms before the moment of the response, so clocks need not agree. Requests never queue behind those for other routes.',
+  parameters: [
+    {
+      name: 'request',
+      in: 'query',
+      description: "Without it, the response has the group's own observations.",
+      content: json(reportRequest),
+    },
+  ],
+  body: json(named('Observations', observations)),
+  errors: { 400: goError('`request` is invalid.'), 404: NOT_DISTRIBUTED },
+  unavailable: [NO_PLAN],
+  isOnSitePort: true,
+};
