@@ -47,6 +47,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /\.(failingAgeMs|certificate.problem)$/,
   // Findings of such faults, and of full or trickling caches.
   /\.findings\.(overloadedOn|needs|hold.errors|isTooSlow|isOnlySlow|isDenied|isLastState)/,
+  // Causes of those faults, and of a peer that sends garbage.
+  /^Cause.isLastState|\.(peerCause|isUnreadable)$|^FamilyFailure.shortError/,
   // Faults that e2e/ui/on-call.itest.ts causes: all polls fail, and a monitor stops.
   /\.(failedPolls|unknownSeconds|isStopped)$/,
   // It appears half a minute after a site is lost.

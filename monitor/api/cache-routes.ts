@@ -19,6 +19,7 @@ import {
 import {
   availabilityFields,
   cacheValues,
+  cause,
   comparator,
   family,
   familyFailure,
@@ -72,6 +73,8 @@ const columns = {
       'The traffic at which a bandwidth threshold or `maxBandwidth` takes the cache down, if its interfaces keep their shares of the traffic.',
     ),
   ),
+  cause: nullable(cause, 'That of `reason`. Null if the cache is simply available.'),
+  peerCause: nullable(cause, 'That of `peerReason`.'),
 };
 
 export const cacheTableFields = Object.keys(columns) as readonly (keyof CacheRow)[];
@@ -123,6 +126,7 @@ const ownVerdict = object({
   ipv4Available: boolean(),
   ipv6Available: boolean(),
   reason: string(),
+  cause,
   poller: nullable(oneOf(['health', 'stat'], 'The local poll that gave the verdict, if one did.')),
   timeMs: nullable(timeMs('The last poll')),
   from: nullable(string('The monitor or group that reported the verdict, if another one did.')),

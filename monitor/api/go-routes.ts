@@ -14,10 +14,11 @@ import {
   object,
   type Shape,
   string,
+  type TypeOf,
 } from './shapes.ts';
 import { comparator, event, serverStatus } from './shared-schemas.ts';
 
-const integerText = (description: string): Shape => ({ ...string(description), pattern: '^-?\\d+$' });
+const integerText = (description: string): Shape<string> => ({ ...string(description), pattern: '^-?\\d+$' });
 
 const processStats = object({
   'Max Memory (MB)': integerText('Resident memory.'),
@@ -287,3 +288,6 @@ export const goRoutes: readonly RouteDescription[] = [
   route('/api/version', 'getVersion', "The monitor's version", text()),
   route('/api/traffic-ops-uri', 'getTrafficOpsUri', 'The URL of Traffic Ops', text('text/uri-list')),
 ];
+
+export type CacheStatus = TypeOf<typeof cacheStatus>;
+export type ProcessStats = TypeOf<typeof processStats>;

@@ -1,5 +1,7 @@
 /** The reports that monitors exchange in distributed mode. */
+
 import type { Findings, Measurement } from '../health/cause.ts';
+import type { SentFindings } from '../health/explain.ts';
 import { goError, json, NO_PLAN, NOT_DISTRIBUTED, type RouteDescription } from './operation.ts';
 import {
   about,
@@ -19,7 +21,7 @@ import {
   tuple,
   unchecked,
 } from './shapes.ts';
-import { family, stay } from './shared-schemas.ts';
+import { cause, family, stay } from './shared-schemas.ts';
 
 /** More would not fit into the request line that proxies allow. */
 export const MAX_CHECK_REQUESTS = 100;
@@ -106,7 +108,7 @@ const monitorRow = tuple(
   ],
 );
 
-const findings: Shape<Findings> = object(
+export const findings: Shape<SentFindings> = object(
   {},
   {
     overload: string('`limit`, `held` or `unmeasured` if a minimum may keep the cache.') as Shape<
@@ -125,6 +127,7 @@ const findings: Shape<Findings> = object(
     isTooSlow: boolean('True if the response began, but did not end within the timeout.'),
     upFrom: string('The group that reaches the cache while its poller does not.'),
     isLastState: boolean(),
+    cause,
   },
 );
 

@@ -18,7 +18,7 @@ import {
   type TypeOf,
   timeMs,
 } from './shapes.ts';
-import { since } from './shared-schemas.ts';
+import { shortError, since } from './shared-schemas.ts';
 
 const source = oneOf(['snapshot', 'file', 'configmap'], 'The origin of the assignment.');
 
@@ -39,7 +39,11 @@ const member = named(
       lastSeenMs: nullable(timeMs('Its last answer')),
       ...contact,
     },
-    { isStopped: boolean('Present if it announced a clean stop before it became silent.') },
+    {
+      isStopped: boolean('Present if it announced a clean stop before it became silent.'),
+      isUnreadable: boolean('Present if it responds, but its response cannot be read.'),
+      shortError,
+    },
   ),
 );
 
@@ -51,7 +55,7 @@ const group = named(
       own: boolean("True for this monitor's group."),
       cachegroups: list(string()),
       members: list(member),
-      reachable: boolean(),
+      reachable: boolean("True if it answered the last requests, and always for this monitor's group."),
       ageMs: nullable(number('The age of its last response. Null if it has never answered.')),
       unreachableCachegroups: list(
         string(),
@@ -65,19 +69,22 @@ const group = named(
 
 const otherSite = named(
   'OtherSite',
-  object({
-    name: string(),
-    urls: list(string()),
-    state: oneOf(
-      ['reachable', 'unreachable', 'certificate', 'unknown'],
-      "`certificate`: one side refuses the other's certificate. `unknown`: it has not been asked yet.",
-    ),
-    error: nullable(string('The reason for `unreachable` or `certificate`.')),
-    split: nullable(string('The hash of its split. Null unless it is reachable.')),
-    silent: boolean(
-      'True if there is no news of it, even through a third site, so others poll its cachegroups.',
-    ),
-  }),
+  object(
+    {
+      name: string(),
+      urls: list(string()),
+      state: oneOf(
+        ['reachable', 'unreachable', 'certificate', 'unknown'],
+        "`certificate`: one side refuses the other's certificate. `unknown`: it has not been asked yet.",
+      ),
+      error: nullable(string('The reason for `unreachable` or `certificate`.')),
+      split: nullable(string('The hash of its split. Null unless it is reachable.')),
+      silent: boolean(
+        'True if there is no news of it, even through a third site, so others poll its cachegroups.',
+      ),
+    },
+    { shortError },
+  ),
 );
 
 const site = named(

@@ -1,17 +1,21 @@
 /** The two routes that Traffic Router polls. */
+import { findings } from './observations-route.ts';
 import { flag, json, NO_QUORUM, NOT_READY, type RouteDescription } from './operation.ts';
-import { anything, boolean, dateTime, list, map, named, object, string } from './shapes.ts';
+import { about, anything, boolean, dateTime, list, map, named, object, string } from './shapes.ts';
 import { stay } from './shared-schemas.ts';
 
 const cacheState = named(
   'CacheState',
-  object({
-    isAvailable: boolean(),
-    ipv4Available: boolean(),
-    ipv6Available: boolean(),
-    status: string('The status in Traffic Ops and the reason, such as `REPORTED - available`.'),
-    lastPoll: dateTime('`0001-01-01T00:00:00Z` if the cache has never been polled.'),
-  }),
+  object(
+    {
+      isAvailable: boolean(),
+      ipv4Available: boolean(),
+      ipv6Available: boolean(),
+      status: string('The status in Traffic Ops and the reason, such as `REPORTED - available`.'),
+      lastPoll: dateTime('`0001-01-01T00:00:00Z` if the cache has never been polled.'),
+    },
+    { findings: about(findings, 'Only with `raw` in legacy mode, for a cache that is overloaded or held.') },
+  ),
 );
 
 const serviceState = named(

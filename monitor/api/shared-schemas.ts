@@ -1,4 +1,5 @@
 /** Schemas that several routes share. */
+import type { Explanation } from '../health/explanation.ts';
 import {
   about,
   atMost,
@@ -72,31 +73,56 @@ export const stay = named(
   'A minimum of available caches that stays in force because it was missed repeatedly.',
 );
 
+export const cause: Shape<Explanation> = named(
+  'Cause',
+  object(
+    { summary: string('The finding first, and then who saw it. Its wording may change.') },
+    {
+      isProblem: boolean('True if a cache fails a check, even if it stays available.'),
+      sightings: atMost(
+        MAX_ITEMS,
+        list(object({ by: string('A group or monitor.'), problem: nullable(string('Null if healthy.')) })),
+      ),
+      keptBecause: string('Why a minimum keeps the cache available.'),
+      isLastState: boolean('True if `summary` ends in the last known state.'),
+    },
+  ),
+  'A status text as fields, so that clients need not parse it.',
+);
+
+export const shortError = string('`error` without the request that failed.');
+
 export const event = named(
   'Event',
-  object({
-    time: integer('Seconds since 1970.'),
-    index: integer('Counts up from the start of the monitor.'),
-    description: string(),
-    name: string('The cache, delivery service or peer.'),
-    hostname: string('The same as `name`.'),
-    type: string(
-      'The type of the cache, such as `EDGE`, or else `DELIVERYSERVICE`, `PEER` or `DISTRIBUTED_PEER`.',
-    ),
-    isAvailable: boolean(),
-    ipv4Available: boolean(),
-    ipv6Available: boolean(),
-  }),
+  object(
+    {
+      time: integer('Seconds since 1970.'),
+      index: integer('Counts up from the start of the monitor.'),
+      description: string(),
+      name: string('The cache, delivery service or peer.'),
+      hostname: string('The same as `name`.'),
+      type: string(
+        'The type of the cache, such as `EDGE`, or else `DELIVERYSERVICE`, `PEER` or `DISTRIBUTED_PEER`.',
+      ),
+      isAvailable: boolean(),
+      ipv4Available: boolean(),
+      ipv6Available: boolean(),
+    },
+    { reason: string('The status in `description`. Only in `/api/events`, like `cause`.'), cause },
+  ),
   'A change of availability, also of one IP family.',
 );
 
 export const familyFailure = named(
   'FamilyFailure',
-  object({
-    timeMs: timeMs('The first failed poll'),
-    isLonger: boolean('True if the failures may have begun earlier.'),
-    error: string(),
-  }),
+  object(
+    {
+      timeMs: timeMs('The first failed poll'),
+      isLonger: boolean('True if the failures may have begun earlier.'),
+      error: string(),
+    },
+    { shortError },
+  ),
   'Failing polls over one IP family.',
 );
 
@@ -110,13 +136,16 @@ export const cacheValues = {
 
 const pollerState = named(
   'PollerState',
-  object({
-    lastMs: nullable(timeMs('The end of the last poll')),
-    error: nullable(string('Null unless the last poll failed.')),
-    spanMs: number('The time between the last two polls.'),
-    goodDurationMs: number('The duration of the last successful poll.'),
-    goodPolls: natural('The number of successful polls.'),
-  }),
+  object(
+    {
+      lastMs: nullable(timeMs('The end of the last poll')),
+      error: nullable(string('Null unless the last poll failed.')),
+      spanMs: number('The time between the last two polls.'),
+      goodDurationMs: number('The duration of the last successful poll.'),
+      goodPolls: natural('The number of successful polls.'),
+    },
+    { shortError },
+  ),
   'The health polls or the statistics polls of one cache.',
 );
 
@@ -169,13 +198,16 @@ export const measured = {
 
 export const monitorVerdict = named(
   'MonitorVerdict',
-  object({
-    name: string('The monitor.'),
-    isAvailable: nullable(boolean()),
-    ipv4Available: nullable(boolean()),
-    ipv6Available: nullable(boolean()),
-    reason: string('The status of the cache, or the error if the monitor does not answer.'),
-  }),
+  object(
+    {
+      name: string('The monitor.'),
+      isAvailable: nullable(boolean()),
+      ipv4Available: nullable(boolean()),
+      ipv6Available: nullable(boolean()),
+      reason: string('The status of the cache, or the error if the monitor does not answer.'),
+    },
+    { cause },
+  ),
   "One monitor's verdict on a cache. The flags are null if it has none.",
 );
 
@@ -197,6 +229,7 @@ export const recentPolls = list(
   `The last ${RECENT_POLLS} health polls, oldest first.`,
 );
 
+/** Stored histories have them in this order: add new ones only at the end. */
 export const cdnPointFields = {
   timeMs: timeMs('The time'),
   kbps: number('Outgoing traffic.'),
@@ -218,6 +251,7 @@ export const availabilityFields = {
   unknownMs: number('The time in which no running monitor had a verdict. It may have been down.'),
 };
 
+export type { Explanation };
 export type Since = TypeOf<typeof since>;
 export type Stay = TypeOf<typeof stay>;
 export type MonitorEvent = TypeOf<typeof event>;

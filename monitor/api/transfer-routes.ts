@@ -29,7 +29,7 @@ import {
   string,
   timeMs,
 } from './shapes.ts';
-import { cdnPointFields, counters } from './shared-schemas.ts';
+import { cause, cdnPointFields, counters } from './shared-schemas.ts';
 import { cacheFilters, statisticsOfCache } from './statistics-routes.ts';
 import { changeKind, period, subject } from './web-ui-routes.ts';
 
@@ -90,7 +90,7 @@ const changeRow = named(
       incident: string(),
       seenBy: nullable(string()),
     },
-    { details: list(string()) },
+    { details: list(string()), cause },
   ),
   'The members of a `Change`.',
 );

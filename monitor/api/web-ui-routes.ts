@@ -19,12 +19,12 @@ import {
   number,
   object,
   oneOf,
-  row,
   string,
   type TypeOf,
   timeMs,
+  tuple,
 } from './shapes.ts';
-import { availabilityFields, cdnPointFields, event, firstOf, since } from './shared-schemas.ts';
+import { availabilityFields, cause, cdnPointFields, event, firstOf, since } from './shared-schemas.ts';
 
 const usage = object({
   kbps: number('The traffic of the whole CDN.'),
@@ -173,6 +173,7 @@ const change = named(
       incident: string('The ID of its incident.'),
     },
     {
+      cause,
       details: list(string(), 'Lines of text, such as what a snapshot changed.'),
       seenBy: string('The monitor that recorded it, unless that is this one.'),
     },
@@ -195,13 +196,15 @@ const incident = named(
   'Changes of the same kind that happened together.',
 );
 
-export const period = named('Period', row({ fromMs: timeMs('The start'), toMs: timeMs('The end') }));
+export const period = named('Period', tuple([{ fromMs: timeMs('The start') }, { toMs: timeMs('The end') }]));
 
 const matches = {
   count: integer('The number of all matches, regardless of `limit`.'),
   historyFromMs: nullable(timeMs('The start of the history')),
   historyGaps: list(period, 'The periods in which no monitor was watching.'),
 };
+
+const incidents = object({ incidents: list(incident, 'Newest first.'), ...matches });
 
 const trends = object({
   stepMs: integer('The time between two points.'),
@@ -215,7 +218,7 @@ const outages = object({
       name: string(),
       cachegroup: string(),
       ...availabilityFields,
-      lastOutage: nullable(object({ timeMs: timeMs('Its start'), reason: string() })),
+      lastOutage: nullable(object({ timeMs: timeMs('Its start'), reason: string() }, { cause })),
     }),
     'The 100 with the most outages and the 100 that were down longest. The most outages come first.',
   ),
@@ -258,7 +261,7 @@ export const webUiRoutes: readonly RouteDescription[] = [
       ...historyFilters,
       query('limit', 'The number of incidents. At most 2,000 are returned.', { ...integer(), default: 100 }),
     ],
-    body: json(named('Incidents', object({ incidents: list(incident, 'Newest first.'), ...matches }))),
+    body: json(named('Incidents', incidents)),
     hasEtag: true,
     errors: invalidFilter,
     unavailable: [BUSY],
@@ -351,6 +354,7 @@ export type SubjectKind = TypeOf<typeof subject>;
 export type ChangeKind = TypeOf<typeof changeKind>;
 export type Change = TypeOf<typeof change>;
 export type Incident = TypeOf<typeof incident>;
+export type IncidentsDocument = TypeOf<typeof incidents>;
 export type Trends = TypeOf<typeof trends>;
 export type OutagesDocument = TypeOf<typeof outages>;
 export type CdnPoint = Trends['points'][number];

@@ -103,6 +103,7 @@ describe('a new config', () => {
     assert.deepEqual(event, {
       timeMs: NOW,
       description: 'Protocol (IPv4) ADMIN_DOWN - available (health) ',
+      cause: { kind: 'out-of-service', status: 'ADMIN_DOWN', isAnswering: true, interfaces: [] },
       name: 'edge-1',
       type: 'EDGE',
       isAvailable: false,

@@ -11,6 +11,7 @@ import {
   sample,
   snapshotOf,
 } from '../testing/configs.ts';
+import { HEALTHY } from './cause.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { statusText } from './status-text.ts';
 import { DOWN, judge } from './verdict.ts';
@@ -18,7 +19,7 @@ import { DOWN, judge } from './verdict.ts';
 const edge1 = cacheName('edge-1');
 const both = cacheServer('edge-1', { interfaces: [networkInterface(['192.0.2.1', '2001:db8::1'])] });
 const onlyIpv6 = cacheServer('edge-1', { interfaces: [networkInterface(['2001:db8::1'])] });
-const second = { upFrom: groupName('amer'), text: 'down from emea, up from amer' };
+const second = { upFrom: groupName('amer'), failing: ['emea'], answer: { by: 'amer', cause: HEALTHY } };
 
 const FROM_AMER = { from: 'amer', lastPollMs: 7, receivedMs: 9 };
 const refused = { kind: 'error', reason: 'refused' } as const;

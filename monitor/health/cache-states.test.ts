@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { HEALTHY } from './cause.ts';
 import { statusText } from './status-text.ts';
 import {
   configOf,
@@ -122,6 +123,7 @@ describe('the event of a cache', () => {
       {
         timeMs: 7000,
         description: 'Protocol (IPv6) REPORTED - available (health) ',
+        cause: HEALTHY,
         name: 'edge-1',
         type: 'MID',
         isAvailable: true,

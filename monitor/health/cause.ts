@@ -3,6 +3,7 @@
 import type { GroupName } from '../../common/ids.ts';
 import type { ServerStatus } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import type { Explanation } from './explanation.ts';
 import type { Hold } from './hold.ts';
 import type { Violation } from './thresholds.ts';
 
@@ -10,10 +11,18 @@ export type Cause =
   /** The cache has not been polled: it is new, or ONLINE. */
   | { readonly kind: 'none' }
   | PollCause
-  /** A finished text: that of another monitor, or one that a protection or the rule has put together. */
-  | { readonly kind: 'described'; readonly text: string; readonly findings: Findings }
+  | DescribedCause
   /** The cache is healthy here, but the pessimistic protocol follows a peer. `by` is null if it is unknown. */
   | { readonly kind: 'overruled'; readonly by: string | null; readonly cause: Cause };
+
+/** A finished text: that of another monitor, or one that a protection or the rule has put together. */
+interface DescribedCause {
+  readonly kind: 'described';
+  readonly text: string;
+  readonly findings: Findings;
+  /** Absent if the text is all that is known, as from a Go monitor. */
+  readonly explanation?: Explanation | undefined;
+}
 
 /** What a local poll found. The problems of interfaces are in config order. */
 export type PollCause = ServerFinding & { readonly interfaces: readonly InterfaceProblem[] };
@@ -46,8 +55,12 @@ export interface InterfaceProblem {
 export interface SecondOpinion {
   /** A group that reaches the cache and finds it healthy, or null if none does. */
   readonly upFrom: GroupName | null;
-  /** The result per group, e.g. `down from emea, up from amer`. */
-  readonly text: string;
+  /** The groups or monitors whose polls fail. */
+  readonly failing: readonly string[];
+  /** The one that reaches the cache, and what it finds. */
+  readonly answer?: { readonly by: string; readonly cause: Cause };
+  /** Set if none reaches it now, and its last answer was an overload. */
+  readonly wasOverloaded?: true;
 }
 
 /** What a single health poll does not show. */

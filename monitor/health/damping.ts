@@ -1,12 +1,12 @@
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { Cause, PollCause } from './cause.ts';
-import { described, findingsOf } from './findings.ts';
-import { errorsText, type Hold, holdText, isActive, isEjected, nextHold, remainingHold } from './hold.ts';
+import { type Hold, isActive, isEjected, nextHold, remainingHold } from './hold.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import {
   despiteOverload,
   FAILED,
   hasSameFamilies,
+  heldCause,
   isOverload,
   isUnmeasured,
   type Level,
@@ -16,7 +16,6 @@ import {
   withOverload,
 } from './overload.ts';
 import type { Protection } from './protection.ts';
-import { reasonText } from './status-text.ts';
 import { Streak } from './streak.ts';
 import { isGood, type Verdict, verdictAfter } from './verdict.ts';
 
@@ -133,13 +132,8 @@ export function protectedVerdict(
   const level = levelOf(cause);
   if (!isActive(hold, nowMs) || (level === FAILED && hold.errors === null))
     return verdictAt(level, finding, cause, protocol);
-  const [held, reason] = [holdText(hold, nowMs), level === PASSED ? null : reasonText(cause)];
-  // An ejection comes first in any case, so that a failing IP family does not hide it.
-  const parts = hold.errors === null ? [reason, held] : [errorsText(hold.errors), held, reason];
-  const text = `REPORTED - ${parts.filter((part) => part !== null).join('; ')}`;
-  if (hold.errors !== null) return verdictAt(FAILED, finding, described(text, { hold }), protocol);
-  const { overload = 'held', needs } = findingsOf(cause);
-  return verdictAt(OVERLOADED, finding, described(text, { overload, needs, hold }), protocol);
+  const held = heldCause(hold, level === PASSED ? null : cause, nowMs);
+  return verdictAt(hold.errors === null ? OVERLOADED : FAILED, finding, held, protocol);
 }
 
 function verdictAt(

@@ -1,5 +1,6 @@
 import type { CacheType } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import type { Cause } from './cause.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { statusText } from './status-text.ts';
 import type { Verdict } from './verdict.ts';
@@ -12,6 +13,8 @@ export interface AvailabilityEvent {
   /** The time in ms since the epoch. */
   readonly timeMs: number;
   readonly description: string;
+  /** Set if `description` has the status of a cache. */
+  readonly cause?: Cause;
   /** The name of the cache, delivery service, peer or group. */
   readonly name: string;
   readonly type: EventType;
@@ -72,6 +75,7 @@ export function pollEvent(
   return {
     timeMs: endMs,
     description: `Protocol (${protocol}) ${statusText(verdict)} (${poller}) `,
+    cause: verdict.cause,
     name: monitored.name,
     type: eventTypeOf(monitored.type),
     isAvailable,

@@ -1,11 +1,18 @@
 /** The facts in a cause that later stages act on. They never come from its text. */
+
 import type { Findings, Measurement } from './cause.ts';
 import { type Cause, HEALTHY, type PollCause } from './cause.ts';
+import type { Explanation } from './explanation.ts';
 import { isBandwidthStat, isComputedStat } from './thresholds.ts';
 
 const NONE: Findings = Object.freeze({});
 
-export const described = (text: string, findings = NONE): Cause => ({ kind: 'described', text, findings });
+export const described = (text: string, findings = NONE, explanation?: Explanation): Cause => ({
+  kind: 'described',
+  text,
+  findings,
+  explanation,
+});
 
 export function findingsOf(cause: Cause | undefined): Findings {
   if (cause === undefined || cause === HEALTHY || cause.kind === 'none') return NONE;

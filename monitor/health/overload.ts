@@ -4,10 +4,13 @@
  */
 
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
-import type { Cause, Findings } from './cause.ts';
+import type { Cause, Findings, PollCause } from './cause.ts';
+import { explain } from './explain.ts';
+import { problem } from './explanation.ts';
 import { isUpOver } from './family-events.ts';
 import { described, findingsOf } from './findings.ts';
-import { statusText } from './status-text.ts';
+import { errorsText, type Hold, holdText } from './hold.ts';
+import { reasonText, statusText } from './status-text.ts';
 import type { HealthRules, Verdict } from './verdict.ts';
 
 type Addresses = Pick<HealthRules, 'hasIpv4' | 'hasIpv6'>;
@@ -59,8 +62,25 @@ export function withOverload(verdict: Verdict, overload: Cause, usable: Families
     (family) => usable[`${family}Available`] && !isUpOver(verdict, family),
   );
   const findings = { ...before, overloadedOn };
-  const text = statusText({ cause: overload }).replace(familiesText(before), '') + familiesText(findings);
-  return { ...verdict, cause: described(text, findings) };
+  const renamed = (text: string) => text.replace(familiesText(before), '') + familiesText(findings);
+  const [text, inner] = [renamed(statusText({ cause: overload })), explain(overload)];
+  return { ...verdict, cause: described(text, findings, { ...inner, summary: renamed(inner.summary) }) };
+}
+
+/** Returns the cause of a held cache. `found` is null if its poll has passed. */
+export function heldCause(hold: Hold, found: PollCause | null, nowMs: number): Cause {
+  const [{ errors }, held] = [hold, holdText(hold, nowMs)];
+  // An ejection comes first in any case, so that a failing IP family does not hide it.
+  const withHold = (reason: string | null): string =>
+    (errors === null ? [reason, held] : [errorsText(errors), held, reason])
+      .filter((part) => part !== null)
+      .join('; ');
+  const { overload = 'held', needs } = findingsOf(found ?? undefined);
+  return described(
+    `REPORTED - ${withHold(found && reasonText(found))}`,
+    errors === null ? { overload, needs, hold } : { hold },
+    problem(withHold(found && explain(found).summary)),
+  );
 }
 
 /** Returns a text such as `; overloaded on IPv4 and IPv6`. */

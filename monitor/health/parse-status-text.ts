@@ -1,8 +1,9 @@
-/** Reads facts from status texts. CrStates has nothing else, and neither have the reports of version 0.2.0. */
+/** Reads status texts, which is all that Go monitors, earlier releases and their stored files deliver. */
 
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { Findings } from './cause.ts';
 import { type Cause, HEALTHY, NO_CAUSE } from './cause.ts';
+import { type Explanation, lastKnown, seenBy, setTo, withNote } from './explanation.ts';
 import { described, measurementFor } from './findings.ts';
 import type { ErrorShares, Hold } from './hold.ts';
 import { ORDINALS } from './hold.ts';
@@ -40,7 +41,7 @@ export const isAdminDown = (text: string): boolean => text.startsWith('ADMIN_DOW
 /** Returns the error in the status of a cache that could not be fetched, or null for any other status. */
 export const fetchErrorIn = (text: string): string | null => FETCH_ERROR.exec(text)?.[1] ?? null;
 
-const FETCH_ERROR = /^REPORTED - (?:down from [^:(]+: )?(id \S+ url \S+ fetch error: [^;]*)/;
+const FETCH_ERROR = /^REPORTED - (?:down from (?:[^:(]|\(site\))+: )?(id \S+ url \S+ fetch error: [^;]*)/;
 
 const FAMILIES = /; (?:overloaded|serving) on (IPv4 and IPv6|IPv4|IPv6)/;
 
@@ -92,4 +93,78 @@ const SHARES = /\((\d+(?:\.\d+)?) % > (\d+(?:\.\d+)?) %, cachegroup (\d+(?:\.\d+
 export function sharesIn(errors: string): ErrorShares {
   const [, share = 100, limit = 0, typical = 0] = SHARES.exec(errors) ?? [];
   return { share: Number(share) / 100, typicalShare: Number(typical) / 100, limitPercent: Number(limit) };
+}
+
+/** Applied in this order. The cache's name and URL are shown next to the reason or in its details. */
+const REWORDINGS: readonly (readonly [RegExp, string])[] = [
+  [/^id \S+ url \S+ (?:fetch error: )?/, ''],
+  [/^health\.service\.url: ([^;]*)/, '$1 at health.service.url'],
+  [/^(?:Get "[^"]*": )?(?:dial tcp ?\S*: )?(?:connect: |read: |socket: )?/, ''],
+  [/^net\/http: (?:HTTP\/1\.x transport connection broken: )?/, ''],
+  [/^context deadline exceeded \(Client\.Timeout exceeded[^)]*\)/, 'timeout waiting for a response'],
+  [/^reading body: context deadline exceeded \([^)]*\)/, 'timeout reading the response'],
+  // "Peer" means another monitor everywhere else.
+  [/^connection reset by peer/, 'connection reset'],
+  [/^EOF\b/, 'connection closed (EOF)'],
+];
+
+/** Shortens the error of a request, which has the Go monitor's wording. */
+export const shortError = (error: string): string =>
+  error.startsWith(UNMEASURED)
+    ? `no usable payload: ${reworded(error.slice(UNMEASURED.length))}; the service URL passes`
+    : reworded(error);
+
+const reworded = (error: string): string =>
+  REWORDINGS.reduce((text, [from, to]) => text.replace(from, to), error);
+
+const PROTECTION = /^(?:kept available: ([^;]+)|no longer kept available); /;
+const NOTE =
+  /; (last known state, (?:the cache does not answer|no answer from) ([^;]+)|(?:reported by|overloaded on|serving on) [^;]+)$/;
+const OPINIONS =
+  /^(?:([a-z ]+ when it last answered); )?down from ([^:]+?)(?:, up from ([^:]+)|, unhealthy from ([^:(]+?(?: \(site\))*) \((.+?)\))?: (.*)$/s;
+const BAD_INTERFACE = /^available; ([^;]+): (not found in polled data|maximum bandwidth exceeded)/;
+const MISSING_INTERFACES = /(?:; \S+: not found in polled data)+$/;
+
+/** Any other status of a REPORTED cache is a problem. */
+const GOOD_NEWS = /^(?:available\b(?!; \S+:)|no longer kept available; it passes)/;
+
+/** Bounds the time that the patterns above take. */
+const MAX_EXPLAINED_LENGTH = 2000;
+
+/** Accepts any text. What it does not recognize stays as it is. */
+export function explainText(status: string): Explanation {
+  const [prefix = '', word] = /^([A-Z_]+) - /.exec(status) ?? [];
+  const text = status.slice(prefix.length, MAX_EXPLAINED_LENGTH);
+  if (word === 'REPORTED')
+    return { ...explainReason(text), ...(!GOOD_NEWS.test(text) && { isProblem: true }) };
+  if (word !== undefined && /^(?:un)?available/.test(text)) return setTo(word, text.startsWith('available'));
+  return /^(?:Peer|Distributed peer group) is reachable$/.test(text) ? { summary: '' } : explainReason(text);
+}
+
+/** Adds the cause to a record that has only its text. */
+export const explained = <T extends { reason: string; cause?: Explanation | undefined }>(record: T) => ({
+  ...record,
+  cause: record.cause ?? explainText(record.reason),
+});
+
+function explainReason(text: string): Explanation {
+  const [protection, keptBecause] = PROTECTION.exec(text) ?? [];
+  if (protection !== undefined) {
+    const inner = explainReason(text.slice(protection.length));
+    return keptBecause ? { ...inner, keptBecause } : withNote(inner, 'no longer kept available');
+  }
+  const [ending, note = '', silent] = NOTE.exec(text) ?? [];
+  if (ending !== undefined) {
+    const inner = explainReason(text.slice(0, -ending.length));
+    return silent ? lastKnown(inner, silent.split(', ')) : withNote(inner, note);
+  }
+  const [, earlier, failing, reaching, by = reaching, finding, error = ''] = OPINIONS.exec(text) ?? [];
+  if (failing !== undefined) {
+    const answer = by ? { by, problem: finding ? explainText(finding).summary : null } : undefined;
+    const seen = seenBy(failing.split(', '), explainText(error).summary, answer);
+    return earlier ? withNote(seen, earlier) : seen;
+  }
+  // The server passed, but an interface takes the cache down.
+  if (BAD_INTERFACE.test(text)) return { summary: text.replace(BAD_INTERFACE, '$2: interface $1') };
+  return { summary: shortError(text.replace(MISSING_INTERFACES, '')) };
 }

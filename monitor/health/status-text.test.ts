@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { type Cause, HEALTHY, NO_CAUSE, type PollCause } from './cause.ts';
+import { explain, receivedCause, sentFindings } from './explain.ts';
 import { findingsOf, reachedFrom } from './findings.ts';
-import { parseStatusText } from './parse-status-text.ts';
+import { fetchErrorIn, parseStatusText } from './parse-status-text.ts';
 import { statusText } from './status-text.ts';
 
 const tooHigh = (stat: string): PollCause => ({
@@ -15,7 +16,10 @@ const tooHigh = (stat: string): PollCause => ({
 const failed = (reason: string, upFrom: string | null = null): PollCause => ({
   kind: 'poll-failed',
   reason,
-  second: upFrom === null ? null : { upFrom: groupName(upFrom), text: `down from emea, up from ${upFrom}` },
+  second:
+    upFrom === null
+      ? null
+      : { upFrom: groupName(upFrom), failing: ['emea'], answer: { by: upFrom, cause: HEALTHY } },
   interfaces: upFrom === null ? [{ name: 'eth0', kind: 'missing' }] : [],
 });
 
@@ -61,6 +65,7 @@ describe('a cause means the same here and at a peer that reads its text', () => 
       for (const each of [cause, parseStatusText(text)]) {
         const facts = [statusText({ cause: each }), findingsOf(each).needs === 'rates', reachedFrom(each)];
         assert.deepEqual(facts, [text, isOverload, upFrom]);
+        assert.deepEqual(explain(each), explain(cause));
       }
     });
   }
@@ -74,4 +79,40 @@ it('an overload that only a second opinion found is read from its text', () => {
 it('a threshold on a Prometheus series needs more than one health poll', () => {
   for (const stat of ['free{mount="/ kbps"}', 'job:kbps']) assert.ok(findingsOf(tooHigh(stat)).needs, stat);
   assert.equal(findingsOf(tooHigh('loadavg')).needs, undefined);
+});
+
+describe('names with punctuation', () => {
+  const seenFrom = (by: string, name: string): Cause => {
+    const cause: Cause = { ...HEALTHY, interfaces: [{ name, kind: 'max-bandwidth' }] };
+    const second = { upFrom: null, failing: ['paris (site)'], answer: { by, cause } };
+    return { kind: 'poll-failed', reason: 'gone', second, interfaces: [{ name, kind: 'missing' }] };
+  };
+
+  it('are explained alike from the cause and from its text', () => {
+    const cause = seenFrom('london (site)', 'eth0:1');
+    const problem = 'maximum bandwidth exceeded: interface eth0:1';
+    for (const each of [cause, parseStatusText(statusText({ cause }))])
+      assert.deepEqual(explain(each), {
+        summary: `${problem}, seen by london (site); gone, seen by paris (site)`,
+        isProblem: true,
+        sightings: [
+          { by: 'paris (site)', problem: 'gone' },
+          { by: 'london (site)', problem },
+        ],
+      });
+  });
+
+  it('do not hide the error of a failed poll', () => {
+    const error = 'id a url b fetch error: refused';
+    assert.equal(fetchErrorIn(`REPORTED - down from emea, london (site): ${error}`), error);
+  });
+
+  it('reach another monitor even if the text is ambiguous', () => {
+    const cause = seenFrom('a: (b), c', 'd; e');
+    const received = receivedCause(statusText({ cause }), JSON.parse(JSON.stringify(sentFindings(cause))));
+    assert.deepEqual(explain(received).sightings?.[1], {
+      by: 'a: (b), c',
+      problem: 'maximum bandwidth exceeded: interface d; e',
+    });
+  });
 });

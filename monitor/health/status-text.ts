@@ -6,6 +6,7 @@ import {
   type InterfaceProblem,
   NO_CAUSE,
   type PollCause,
+  type SecondOpinion,
   type ServerFinding,
 } from './cause.ts';
 import { twoDecimals } from './go-numbers.ts';
@@ -25,31 +26,33 @@ function causeText(cause: Cause): string {
   if (cause.kind === 'none') return '';
   if (cause.kind === 'described') return cause.text;
   if (cause.kind !== 'overruled') return `${statusWord(cause)} - ${reasonText(cause)}`;
-  // A Go monitor may give no reason, or report a healthy cache as down after its first poll.
-  const hasReason = cause.cause !== NO_CAUSE && cause.cause !== HEALTHY;
-  const text = hasReason ? causeText(cause.cause) : 'REPORTED - unavailable';
+  const text = hasReason(cause.cause) ? causeText(cause.cause) : 'REPORTED - unavailable';
   return cause.by === null ? text : `${text}; reported by ${cause.by}`;
 }
 
-function statusWord(finding: ServerFinding): string {
+/** A Go monitor may give no reason, or report a healthy cache as down after its first poll. */
+export const hasReason = (cause: Cause): boolean => cause !== NO_CAUSE && cause !== HEALTHY;
+
+export function statusWord(finding: ServerFinding): string {
   if (finding.kind === 'online') return 'ONLINE';
   if (finding.kind === 'profile-missing') return 'ERROR';
   if (finding.kind !== 'out-of-service') return 'REPORTED';
   return finding.status === 'invalid' ? 'INVALIDCACHESTATUS' : finding.status;
 }
 
-const INTERFACE_TEXTS: Readonly<Record<InterfaceProblem['kind'], string>> = {
+export const INTERFACE_TEXTS: Readonly<Record<InterfaceProblem['kind'], string>> = {
   missing: 'not found in polled data',
   'max-bandwidth': 'maximum bandwidth exceeded',
 };
 
+export const interfaceText = ({ name, kind }: InterfaceProblem): string =>
+  `${name}: ${INTERFACE_TEXTS[kind]}`;
+
 /** Returns the status without its first word, e.g. `loadavg too high (30.50 > 25.00)`. */
 export const reasonText = (cause: PollCause): string =>
-  [findingText(cause), ...cause.interfaces.map(({ name, kind }) => `${name}: ${INTERFACE_TEXTS[kind]}`)].join(
-    '; ',
-  );
+  [findingText(cause), ...cause.interfaces.map(interfaceText)].join('; ');
 
-function findingText(finding: ServerFinding): string {
+export function findingText(finding: ServerFinding): string {
   switch (finding.kind) {
     case 'passed':
     case 'online':
@@ -59,12 +62,22 @@ function findingText(finding: ServerFinding): string {
     case 'out-of-service':
       return `${finding.isAnswering ? 'available' : 'unavailable'}${finding.status === 'invalid' ? '; invalid status' : ''}`;
     case 'poll-failed':
-      return finding.second === null ? finding.reason : `${finding.second.text}: ${finding.reason}`;
+      return finding.second === null ? finding.reason : `${opinionText(finding.second)}: ${finding.reason}`;
     case 'not-available':
       return 'system.notAvailable == true';
     case 'threshold':
       return violationText(finding.violation);
   }
+}
+
+export const WAS_OVERLOADED = 'overloaded when it last answered';
+
+/** Returns a text such as `down from emea, up from amer`. */
+function opinionText({ failing, answer, upFrom, wasOverloaded }: SecondOpinion): string {
+  const down = `down from ${failing.join(', ')}`;
+  if (answer === undefined) return wasOverloaded ? `${WAS_OVERLOADED}; ${down}` : down;
+  if (upFrom !== null) return `${down}, up from ${answer.by}`;
+  return `${down}, unhealthy from ${answer.by} (${statusText(answer).replace(/^\w+ - /, '')})`;
 }
 
 /** The odd signs for `>=` and `<=` are the Go monitor's too. */

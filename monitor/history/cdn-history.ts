@@ -4,12 +4,19 @@ import type { Work } from '../../common/work.ts';
 import { upFromOf } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { findingsOf } from '../health/findings.ts';
-import { statusText } from '../health/status-text.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
 import { type Availability, CacheHours, DAY_MS, HOUR_MS, type Hour, type Uptime } from './availability.ts';
 import type { CachePoint, CacheValues } from './cache-columns.ts';
-import { type Change, type ChangeKind, isDispute, isOutage } from './change.ts';
+import {
+  type Change,
+  type ChangeKind,
+  isDispute,
+  isOutage,
+  noLongerKept,
+  type Reason,
+  reasonOf,
+} from './change.ts';
 import { ChangeLog, type LogData } from './change-log.ts';
 import { findChanges, NO_FILTER } from './incidents.ts';
 import { InheritedStates, type KnownState } from './inherited-states.ts';
@@ -68,8 +75,8 @@ export class CdnHistory {
   /** Logs changes in the combined state of a cache. `peers` are the available peers. */
   cacheChanged(cache: CombinedCache, peers: readonly PeerState<string>[], timeMs: number): void {
     const { name, server } = cache.monitored;
-    const log = (kind: ChangeKind, reason: string): void =>
-      this.log.add({ timeMs, subject: 'cache', name, cachegroup: server.cachegroup, kind, reason });
+    const log = (kind: ChangeKind, why: Reason): void =>
+      this.log.add({ timeMs, subject: 'cache', name, cachegroup: server.cachegroup, kind, ...why });
     const before = this.#notUp.get(name) ?? 'up';
     // A lost path does not end because the other groups lose the cache too.
     const isStillLost = before === 'path-lost' && cache.isAvailable && isLastKnown(cache);
@@ -85,10 +92,10 @@ export class CdnHistory {
     if (cache.isDisputed === this.#disputed.has(name)) return;
     if (cache.isDisputed) {
       this.#disputed.add(name);
-      log('disputed', disputeText(cache, peers));
+      log('disputed', { reason: disputeText(cache, peers) });
     } else {
       this.#disputed.delete(name);
-      log('agreed', cache.isAvailable ? 'all monitors see it available' : 'all monitors see it down');
+      log('agreed', { reason: `all monitors see it ${cache.isAvailable ? 'available' : 'down'}` });
     }
   }
 
@@ -302,7 +309,9 @@ export class CdnHistory {
     this.log.add({
       ...{ timeMs, subject: 'cache', name, cachegroup: server.cachegroup },
       kind: isUnseen && kind === 'down' ? 'already-down' : kind,
-      reason: isUnseen && kind === 'up' ? 'it recovered while no monitor was watching' : reasonOf(cache),
+      ...(isUnseen && kind === 'up'
+        ? { reason: 'it recovered while no monitor was watching' }
+        : reasonOf(cache)),
     });
   }
 }
@@ -334,17 +343,6 @@ function kindOf({ verdict, monitored, state, kept }: CombinedCache): ChangeKind 
   if (verdict.isAvailable) return upFromOf(state) === null ? 'up' : 'path-lost';
   // A cache that returns to service keeps its old verdict until the next poll.
   return monitored.status === 'REPORTED' && verdict.cause.kind !== 'out-of-service' ? 'down' : 'out';
-}
-
-/** A verdict that peers have overridden still carries the local reason, so that text is replaced. */
-function reasonOf({ verdict, isAvailable, state, kept }: CombinedCache): string {
-  const isPeersVerdict = isAvailable && kept === null && state.verdict?.isAvailable !== true;
-  return isPeersVerdict ? 'a peer sees it available' : statusText(verdict);
-}
-
-function noLongerKept(reason: string): string {
-  const cause = reason.replace(/^REPORTED - /, '');
-  return `REPORTED - no longer kept available; ${cause === 'available' ? 'it passes its thresholds' : cause}`;
 }
 
 function disputeText({ monitored, state }: CombinedCache, peers: readonly PeerState<string>[]): string {

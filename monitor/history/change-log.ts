@@ -1,5 +1,6 @@
 import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import type { Work } from '../../common/work.ts';
+import type { Explanation } from '../health/explanation.ts';
 import {
   type Change,
   type ChangeKind,
@@ -87,7 +88,9 @@ export class ChangeLog {
     if (isInherited(change, list === 'causes' ? this.causes : own)) return;
     const reason = storedReason(change.reason, own);
     const incident = this.#incidentOf(change, groupingKey({ kind, reason }, own));
-    const plain = { timeMs, subject, name, cachegroup, kind, reason, incident };
+    const cause =
+      change.cause && (own.find((one) => one.reason === reason)?.cause ?? storedCause(change.cause));
+    const plain = { timeMs, subject, name, cachegroup, kind, reason, incident, ...(cause && { cause }) };
     const stored = details === undefined ? plain : { ...plain, details: details.slice(0, MAX_DETAILS) };
     if (this.#lists[list].push(stored) > LIMITS[list]) this.#shorten(list);
     if (subject === 'cache') this.#byCache.set(name, latest([...own, stored]));
@@ -241,9 +244,18 @@ function groupingKey({ kind, reason }: Pick<Change, 'kind' | 'reason'>, earlier:
 /** Matches the boilerplate that precedes the cause in the text of a failed poll. */
 const REQUEST = /id \S+ url \S+ (?:fetch error: (?:Get "[^"]*": )?(?:dial tcp \S+: )?(?:connect: )?)?/;
 
+const shortened = (text: string): string =>
+  text.length <= MAX_REASON_LENGTH ? text : `${text.slice(0, MAX_REASON_LENGTH)}...`;
+
+/** Drops the sightings of problems, which the summary names too. */
+function storedCause({ summary, sightings = [], ...rest }: Explanation): Explanation {
+  const healthy = sightings.filter(({ problem }) => problem === null);
+  const copy = Buffer.from(shortened(summary)).toString();
+  return { summary: copy, ...rest, ...(healthy.length > 0 && { sightings: healthy }) };
+}
+
 function storedReason(reason: string, earlier: readonly Change[]): string {
-  const cause = reason.replace(REQUEST, '');
-  const short = cause.length <= MAX_REASON_LENGTH ? cause : `${cause.slice(0, MAX_REASON_LENGTH)}...`;
+  const short = shortened(reason.replace(REQUEST, ''));
   // A flapping cache repeats its reasons, so they share one string.
   const known = earlier.find((change) => change.reason === short)?.reason;
   // A substring keeps the whole original in memory unless it is copied.

@@ -6,6 +6,8 @@
 
 import { isJsonObject } from '../../common/json/fields.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import { fits, readCopy } from '../api/reader.ts';
+import { cause, cdnPointFields, type Explanation } from '../api/shared-schemas.ts';
 import { CHANGE_KINDS, SUBJECTS } from '../api/web-ui-routes.ts';
 import type { Hour } from './availability.ts';
 import { type CacheColumns, sharedNames } from './cache-columns.ts';
@@ -71,25 +73,14 @@ export function* historyLines(head: HistoryHead, data: HistoryData, afterMs = 0)
 const base64Of = ({ buffer, byteOffset, byteLength }: ArrayBufferView): string =>
   Buffer.from(buffer, byteOffset, byteLength).toString('base64');
 
-const changeRow = ({
-  timeMs,
-  subject,
-  name,
-  cachegroup,
-  kind,
-  reason,
-  incident,
-  seenBy,
-  details,
-}: Change) => [
-  ...[timeMs, subject, name, cachegroup, kind, reason, incident, seenBy ?? null],
-  ...(details === undefined ? [] : [details]),
-];
+function changeRow(change: Change): readonly unknown[] {
+  const { timeMs, subject, name, cachegroup, kind, reason, incident, seenBy, details, cause } = change;
+  const row = [timeMs, subject, name, cachegroup, kind, reason, incident, seenBy ?? null];
+  if (cause !== undefined) return [...row, details ?? [], cause];
+  return details === undefined ? row : [...row, details];
+}
 
-const pointRow = (point: CdnPoint) => [
-  ...[point.timeMs, point.kbps, point.capacityKbps, point.availableCapacityKbps],
-  ...[point.unmeasured, point.available, point.down, point.usableKbps],
-];
+const pointRow = (point: CdnPoint) => Object.keys(cdnPointFields).map((key) => point[key as keyof CdnPoint]);
 
 export interface Reading {
   readonly cdn: string;
@@ -116,6 +107,7 @@ export class HistoryReader {
   };
   /** Equal texts share one string. */
   readonly #texts = new Map<string, string>();
+  readonly #causes = new Map<string, Explanation>();
   #head: HistoryHead | null = null;
   #names: readonly string[] = [];
   #length = 0;
@@ -194,9 +186,15 @@ export class HistoryReader {
     const told = this.#text(row[5]);
     const reason = seenBy === undefined ? told : this.#text(told.replaceAll('this monitor', () => seenBy));
     const change = { timeMs, subject, name, cachegroup, kind, reason, incident, seenBy };
+    // Only verdicts have a cause, and they have no details.
+    if (fits(cause, row[9])) return [{ ...change, cause: this.#cause(row[9]) }];
     if (row[8] === undefined) return [change];
     const details = list(row[8]).slice(0, MAX_DETAILS);
     return [{ ...change, details: details.map((line) => this.#text(line)) }];
+  }
+
+  #cause(value: Explanation): Explanation {
+    return getOrCreate(this.#causes, JSON.stringify(value), () => readCopy(cause, value));
   }
 
   #hour(fields: Readonly<Record<string, unknown>>): Hour {

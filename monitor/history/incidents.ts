@@ -1,5 +1,5 @@
 import type { Incident } from '../api/web-ui-routes.ts';
-import { type Change, isCause, isDispute } from './change.ts';
+import { type Change, isCause, isDispute, withCause } from './change.ts';
 import type { ChangeLog } from './change-log.ts';
 
 /** Selects the changes to show. An empty string matches everything. */
@@ -99,7 +99,7 @@ function summaryOf(changes: readonly Change[], omittedOf: (incident: string) => 
       count: changes.length + omitted,
       omitted,
       cachegroups,
-      first: changes.slice(0, MAX_LISTED),
+      first: changes.slice(0, MAX_LISTED).map(withCause),
     },
   ];
 }

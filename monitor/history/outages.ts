@@ -4,7 +4,7 @@ import { cacheName } from '../../common/ids.ts';
 import type { FailedCache, OutagesDocument } from '../api/web-ui-routes.ts';
 import type { Availability } from './availability.ts';
 import type { Caches, CdnHistory } from './cdn-history.ts';
-import { isOutage } from './change.ts';
+import { isOutage, withCause } from './change.ts';
 
 /** The list has this many caches with the most outages, and as many with the longest downtime. */
 export const MAX_RANKED = 100;
@@ -39,7 +39,7 @@ export function rankOutages(history: CdnHistory, caches: Caches, spanMs: number,
       cachegroup,
       ...availability,
       outages: Math.max(outages, availability.outages),
-      lastOutage: last === undefined ? null : { timeMs: last.timeMs, reason: last.reason },
+      lastOutage: last ? { timeMs: last.timeMs, reason: last.reason, cause: withCause(last).cause } : null,
     };
   });
   return { count: failed.length, caches: ranked.sort(byOutages) };

@@ -2,8 +2,10 @@ import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
+import type { Cause } from '../health/cause.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
+import { noted } from '../health/explain.ts';
 import { findingsOf } from '../health/findings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { isUnmeasured } from '../health/overload.ts';
@@ -238,9 +240,10 @@ export class CombinedStates {
     cache.kept = keeper && ifKept && new KeptVerdict(keeper, ifKept);
     if (cache.kept === before) return false;
     this.#revision++;
-    if (before === null) this.#emit(cache, cache.verdict, statusText(cache.verdict), timeMs);
+    const { cause } = cache.verdict ?? DOWN;
+    if (before === null) this.#emit(cache, cache.verdict, cause, timeMs);
     else if (cache.kept === null)
-      this.#emit(cache, cache.verdict, `${statusText(cache.verdict)}; no longer kept available`, timeMs);
+      this.#emit(cache, cache.verdict, noted(cause, 'no longer kept available'), timeMs);
     return true;
   }
 
@@ -287,11 +290,11 @@ export class CombinedStates {
     this.#emit(cache, cache.agreed, text, timeMs);
   }
 
-  #emit({ monitored }: CombinedCache, verdict: Verdict | null, description: string, timeMs: number): void {
+  #emit({ monitored }: CombinedCache, verdict: Verdict | null, cause: Cause | string, timeMs: number): void {
     const { isAvailable, ipv4Available, ipv6Available } = verdict ?? DOWN;
     this.#onEvent({
       timeMs,
-      description,
+      ...(typeof cause === 'string' ? { description: cause } : { description: statusText({ cause }), cause }),
       name: monitored.name,
       type: eventTypeOf(monitored.type),
       isAvailable,

@@ -1,4 +1,4 @@
-import type { Failover, GroupMember, Handover, Redundancy } from '../../common/assignment/document.ts';
+import type { Failover, GroupMember, Handover } from '../../common/assignment/document.ts';
 import {
   type CachegroupName,
   type CdnName,
@@ -8,10 +8,11 @@ import {
 } from '../../common/ids.ts';
 import type { SiteStatus } from '../../common/sites/site-status.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
+import type { MonitorGroup, MonitorGroups } from '../api/operations-routes.ts';
 import type { PeerStates } from './peer-states.ts';
 
 /** The origin of an assignment: computed from the snapshot, a file, or a ConfigMap read through the API. */
-export type AssignmentSource = 'snapshot' | 'file' | 'configmap';
+export type AssignmentSource = MonitorGroups['source'];
 
 /** An assignment document that was refused. */
 export interface Refusal {
@@ -22,14 +23,10 @@ export interface Refusal {
 }
 
 /** The groups and what they poll, as `/api/monitor-groups` shows them. */
-export interface GroupsView {
+export interface GroupsView extends Pick<MonitorGroups, 'mode' | 'revision' | 'source' | 'redundancy'> {
   readonly cdn: CdnName | null;
-  readonly mode: 'legacy' | 'distributed';
   /** This monitor's group, or null if it has none yet. */
   readonly group: GroupName | null;
-  readonly revision: number;
-  readonly source: AssignmentSource;
-  readonly redundancy: Redundancy;
   /** The last refused document, until the same source delivers a good one. */
   readonly refused: Refusal | null;
   readonly groups: readonly GroupView[];
@@ -39,27 +36,15 @@ export interface GroupsView {
   readonly site?: SiteStatus;
 }
 
-export interface GroupView {
+export interface GroupView extends Pick<MonitorGroup, 'own' | 'site' | 'reachable' | 'ageMs'> {
   readonly name: GroupName;
-  readonly own: boolean;
-  /** Set if the group is another site. Its members are then its URLs. */
-  readonly site?: true;
   readonly cachegroups: readonly CachegroupName[];
   readonly members: readonly MemberView[];
-  /** True if the group answered the last requests. This monitor's group is always reachable. */
-  readonly reachable: boolean;
-  /** The time since its last answer, or null if it has never answered. */
-  readonly ageMs: number | null;
-  /** The cachegroups that this group fails to reach while another group reaches them. Sorted. */
+  /** Sorted. */
   readonly unreachableCachegroups: readonly CachegroupName[];
 }
 
-export interface MemberView extends GroupMember {
-  readonly self: boolean;
-  readonly live: boolean;
-  /** The time of its last answer in ms since the epoch, or null if it has never answered. */
-  readonly lastSeenMs: number | null;
-}
+export type MemberView = GroupMember & Pick<MonitorGroup['members'][number], 'self' | 'live' | 'lastSeenMs'>;
 
 /** Returns the view of legacy mode, where this monitor and its peers are one group that polls everything. */
 export function legacyView(

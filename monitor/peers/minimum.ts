@@ -3,6 +3,7 @@
 import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import type { HealthProtocol } from '../config/settings.ts';
+import { explain } from '../health/explain.ts';
 import { described, findingsOf } from '../health/findings.ts';
 import { heldUntilText } from '../health/hold.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
@@ -92,12 +93,12 @@ export class KeptVerdict implements Keeper {
     this.#ifKept = this.#verdict = ifKept;
   }
 
-  /** A text such as `kept available: only 4 of 8 caches pass their thresholds`. */
+  /** A text such as `only 4 of 8 caches pass their thresholds`. */
   get #text(): string {
     const { passing, size, scope } = this.pool;
     const caches = scope === 'cdn' ? 'edge caches of the CDN' : 'caches';
     const share = `${passing} of ${size} ${caches} pass their thresholds`;
-    return `kept available: ${this.state.isMissed ? `only ${share}` : `${share}, but too few did in the last 5 min`}`;
+    return this.state.isMissed ? `only ${share}` : `${share}, but too few did in the last 5 min`;
   }
 
   /** It is built when it is read, because each change in a pool changes the text of all its kept caches. */
@@ -105,10 +106,13 @@ export class KeptVerdict implements Keeper {
     if (this.#passing !== this.pool.passing) {
       this.#passing = this.pool.passing;
       const { hold } = findingsOf(this.#ifKept.cause);
+      const [held, keptBecause] = [hold ? heldUntilText(hold.untilMs) : '', this.#text];
       const text = statusText(this.#ifKept)
-        .replace(hold ? heldUntilText(hold.untilMs) : '', '')
-        .replace('REPORTED - ', `REPORTED - ${this.#text}; `);
-      this.#verdict = { ...this.#ifKept, cause: described(text) };
+        .replace(held, '')
+        .replace('REPORTED - ', `REPORTED - kept available: ${keptBecause}; `);
+      const inner = explain(this.#ifKept.cause);
+      const explanation = { ...inner, summary: inner.summary.replace(held, ''), keptBecause };
+      this.#verdict = { ...this.#ifKept, cause: described(text, {}, explanation) };
     }
     return this.#verdict;
   }

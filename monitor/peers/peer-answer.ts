@@ -3,8 +3,12 @@ import { isJsonObject, keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import { finish } from '../../common/work.ts';
-import type { Cause } from '../health/cause.ts';
+import { findings } from '../api/observations-route.ts';
+import { fits } from '../api/reader.ts';
+import { type Cause, HEALTHY } from '../health/cause.ts';
+import { receivedCause } from '../health/explain.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
+import { AVAILABLE } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { readJsonObject, readLargeJsonObject } from '../parse/json-value.ts';
 import { PayloadFields } from '../parse/payload-fields.ts';
@@ -77,9 +81,17 @@ const readOpinion = (entry: PayloadFields, causeOf: (text: string) => Cause): Pe
   isAvailable: entry.boolean('isAvailable'),
   ipv4Available: entry.boolean('ipv4Available'),
   ipv6Available: entry.boolean('ipv6Available'),
-  cause: causeOf(entry.string('status')),
+  cause: readCause(entry, causeOf),
   lastPollMs: timeOf(entry.string('lastPoll')),
 });
+
+/** Invalid findings are ignored, because the text has the same facts. */
+function readCause(entry: PayloadFields, causeOf: (text: string) => Cause): Cause {
+  const text = entry.string('status');
+  if (text === AVAILABLE) return HEALTHY;
+  const sent = entry.raw('findings');
+  return fits(findings, sent) ? receivedCause(text, sent) : causeOf(text);
+}
 
 /** Go's zero time. */
 const UNSET = '0001-01-01T00:00:00Z';

@@ -1,4 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import type { Since } from '../api/shared-schemas.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
 import { isOverload, isUnmeasured } from '../health/overload.ts';
 import { statusText } from '../health/status-text.ts';
@@ -18,8 +19,13 @@ export interface PolledPeer<Name extends string> {
         readonly reason: string;
         /** True if the peer reports that it is still starting. */
         readonly isStarting?: boolean;
+        readonly isUnreadable?: boolean;
       };
 }
+
+/** Returns true if the peer has responded, but with something else than verdicts. */
+export const isUnreadable = (outcome: PolledPeer<string>['outcome']): boolean =>
+  outcome.kind === 'error' && outcome.isUnreadable === true;
 
 /** The last known state of a peer. */
 export interface PeerState<Name extends string> {
@@ -34,6 +40,7 @@ export interface PeerState<Name extends string> {
   readonly lastSuccessMs: number | null;
   /** The error of the last poll, or null if it succeeded or there was none. */
   readonly error: string | null;
+  readonly isUnreadable?: boolean;
   /** The time of the last change of `isAvailable`. Absent until the first poll ends. */
   readonly since?: Since;
 }
@@ -111,6 +118,7 @@ export class PeerStates<Name extends string> {
     peer.monotonicMs = monotonicMs;
     peer.error =
       outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, pollChecksumOf(outcome.answer));
+    peer.isUnreadable = isUnreadable(outcome);
     peer.answer = outcome.kind === 'answer' && peer.error === null ? outcome.answer : NO_ANSWER;
     if (peer.error === null) peer.lastSuccessMs = endMs;
     this.#updateAvailability(peer, endMs);
@@ -281,13 +289,7 @@ function differing<K, V>(
   return keys;
 }
 
-/** The time at which a cache, delivery service, peer or group entered its current state. */
-export interface Since {
-  /** The time in ms since the epoch. */
-  readonly timeMs: number;
-  /** True if it was already in this state when this monitor first saw it. Routes serve it under this name. */
-  readonly isLonger: boolean;
-}
+export type { Since };
 
 /** Updates a `Since` after an observation. `before` is null for the first one. */
 export function sinceAfter(before: Since | null, hasChanged: boolean, timeMs: number): Since {
@@ -300,4 +302,5 @@ export interface PeerContact {
   readonly since: Since | null;
   /** The reason why its last response is ignored, or null if it counts or there was no request yet. */
   readonly error: string | null;
+  readonly isUnreadable?: boolean;
 }

@@ -1,7 +1,9 @@
 import type { NetworkInterface } from '../../common/snapshot/monitoring.ts';
+import type { CacheStatus } from '../api/go-routes.ts';
 import type { CacheValues } from '../fleet/values/cache-values.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { judgedBy } from '../health/cache-state.ts';
+import { type Cause, NO_CAUSE } from '../health/cause.ts';
 import { float64, int64 } from '../health/go-numbers.ts';
 import { statusText } from '../health/status-text.ts';
 import { interfaceVitals, type Vitals } from '../health/vitals.ts';
@@ -16,7 +18,7 @@ export const cacheStatusParts = (
 ): Iterable<string> =>
   objectParts(caches, (state) => [state.monitored.name, cacheStatus(state, valuesOf(state), marksOf(state))]);
 
-function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): Record<string, unknown> {
+function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): CacheStatus {
   const { monitored } = state;
   const verdict = marks.kept?.verdict ?? state.verdict;
   const { health, stat } = state.polls;
@@ -28,7 +30,7 @@ function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): Reco
     stat_time_ms: Math.round(stat.goodDurationMs),
     stat_span_ms: Math.round(stat.spanMs),
     health_span_ms: Math.round(health.spanMs),
-    status: shownStatusText(state, marks),
+    status: localStatusText(state, marks),
     status_poller: judgedBy(state) ?? 'unknown',
     bandwidth_kbps: values.kbps ?? 0,
     bandwidth_capacity_kbps: values.fastestKbps,
@@ -45,27 +47,22 @@ function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): Reco
   };
 }
 
-/** Returns the published reason for the verdict; empty if there is no verdict yet. */
-export const localStatusText = ({ monitored, verdict }: CacheState): string =>
-  monitored.status === 'ONLINE' ? 'ONLINE - available' : statusText(verdict);
+const ONLINE: Cause = { kind: 'online', interfaces: [] };
 
-/** Like `localStatusText`, but it says so if a minimum keeps the cache available. */
-export const shownStatusText = (state: CacheState, { kept }: Marks): string =>
-  kept === null ? localStatusText(state) : statusText(kept.verdict);
+/** Returns the cause of this monitor's verdict. With `marks`, it says so if a minimum keeps the cache available. */
+export const localCause = ({ monitored, verdict }: CacheState, marks?: Marks): Cause =>
+  marks?.kept?.verdict.cause ?? (monitored.status === 'ONLINE' ? ONLINE : (verdict?.cause ?? NO_CAUSE));
 
-/** The published status of one configured interface. */
-export interface InterfaceStatus {
-  readonly status: string;
-  readonly status_poller: string;
-  readonly bandwidth_kbps: number;
-  readonly available: boolean;
-}
+/** Returns the text of `localCause`, which is empty if there is no verdict yet. */
+export const localStatusText = (state: CacheState, marks?: Marks): string =>
+  statusText({ cause: localCause(state, marks) });
 
+/** Returns the published status of one configured interface. */
 export function interfaceStatus(
   networkInterface: NetworkInterface,
   state: CacheState,
   values: CacheValues,
-): InterfaceStatus {
+): CacheStatus['interfaces'][string] {
   if (state.monitored.status === 'ONLINE') {
     return {
       status: 'available - server ONLINE',

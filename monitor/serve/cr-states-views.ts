@@ -1,7 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
-import type { Stay } from '../peers/minimum-state.ts';
 import type { CrStatesView } from './cr-states.ts';
 
 /** Selects the verdicts that other monitors get in distributed mode. */
@@ -37,11 +36,8 @@ export function crStatesViews(
 ): CrStatesViews {
   const all = viewOf(() => withFormerNames(combined, newNames()), combined.deliveryServices);
   if (group === null) {
-    const raw = viewOf(
-      () => states.sorted,
-      combined.localServices,
-      () => combined.stays(Date.now()),
-    );
+    const forPeers = { staysForPeers: () => combined.stays(Date.now()), hasFindings: true };
+    const raw = viewOf(() => states.sorted, combined.localServices, forPeers);
     return { all, raw, local: all };
   }
   const ownCaches = (): CrStatesView['sorted'] =>
@@ -69,11 +65,11 @@ function withFormerNames(combined: CombinedStates, newNames: NewNames): CrStates
 const viewOf = (
   sorted: () => CrStatesView['sorted'],
   deliveryServices: CrStatesView['deliveryServices'],
-  staysForPeers: () => readonly Stay[] = () => [],
+  forPeers: Pick<CrStatesView, 'staysForPeers' | 'hasFindings'> = {},
 ): CrStatesView => ({
   get sorted() {
     return sorted();
   },
   deliveryServices,
-  staysForPeers,
+  ...forPeers,
 });

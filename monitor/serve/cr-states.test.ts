@@ -2,6 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
+import { type Cause, HEALTHY } from '../health/cause.ts';
+import { explain } from '../health/explain.ts';
+import { findingsOf } from '../health/findings.ts';
+import { heldCause } from '../health/overload.ts';
+import { DOWN } from '../health/verdict.ts';
 import { readPeerAnswer } from '../peers/peer-answer.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
 import {
@@ -169,4 +174,42 @@ it('a peer reads the minimums that stay in force, and skips invalid ones', () =>
   const body = new CrStatesWriter({ sorted, deliveryServices, staysForPeers: () => stays }).write();
   assert.deepEqual(readPeerAnswer(body).stays, stays);
   assert.equal(readPeerAnswer(Buffer.from('{"stays":[null,["a",75],[1,2,3]]}')).stays, undefined);
+});
+
+describe('findings in CrStates', () => {
+  const hold = { errors: null, count: 2, firstMs: T - 90_000, untilMs: T + 30_211 };
+  const held = heldCause(
+    hold,
+    { kind: 'passed', interfaces: [{ name: 'eth0:1', kind: 'max-bandwidth' }] },
+    T,
+  );
+  const write = (cause: Cause, hasFindings: boolean) =>
+    new CrStatesWriter({
+      sorted: [{ monitored: { name: cacheName('edge') }, verdict: { ...DOWN, cause }, lastPollMs: T }],
+      deliveryServices: { sorted: [], isAvailable: () => false },
+      hasFindings,
+    })
+      .write()
+      .toString();
+  const causeIn = (body: string) => readPeerAnswer(Buffer.from(body), T).caches.get(cacheName('edge'))?.cause;
+
+  it('give a peer the overload and the hold without the text', () => {
+    const cause = causeIn(write(held, true).replace(/"status":"[^"]*"/, '"status":"other words"'));
+    assert.deepEqual(findingsOf(cause), { overload: 'limit', needs: 'rates', hold });
+    assert.match(
+      explain(cause).summary,
+      /^maximum bandwidth exceeded: interface eth0:1; held until 04:05:37/,
+    );
+  });
+
+  it('are replaced by the text if they are missing or invalid', () => {
+    for (const body of [write(held, false), write(held, true).replace('"count":2', '"count":"2"')]) {
+      const found = findingsOf(causeIn(body));
+      assert.deepEqual([found.overload, found.hold?.count, found.hold?.untilMs], ['limit', 2, hold.untilMs]);
+      assert.deepEqual(explain(causeIn(body)), explain(held));
+    }
+  });
+
+  it('are not sent to routers, or for a healthy cache', () =>
+    assert.doesNotMatch(write(held, false) + write(HEALTHY, true), /findings/));
 });

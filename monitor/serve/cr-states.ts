@@ -1,4 +1,7 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
+import type { Cause } from '../health/cause.ts';
+import { explain, type SentFindings } from '../health/explain.ts';
+import { findingsOf } from '../health/findings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
@@ -24,6 +27,7 @@ export interface CrStatesView {
   };
   /** Only peers get these. */
   readonly staysForPeers?: () => readonly Stay[];
+  readonly hasFindings?: boolean;
 }
 
 /** A string with one character for each UTF-8 byte. It is quick to encode, and its length is its size. */
@@ -81,7 +85,7 @@ export class CrStatesWriter {
 
   #rebuild(index: number, cache: PublishedCache, hasSameHead: boolean): void {
     const text = this.#texts[index] ?? '';
-    const head = hasSameHead ? text.slice(0, text.lastIndexOf(TIME_KEY)) : headOf(cache, index);
+    const head = hasSameHead ? text.slice(0, text.lastIndexOf(TIME_KEY)) : headOf(cache, index, this.#view);
     // `join` returns a flat string, which is quicker to copy than the result of a template.
     this.#texts[index] = [head, TIME_KEY, rfc3339(cache.lastPollMs), '"}'].join('');
     this.#names[index] = cache.monitored.name;
@@ -91,12 +95,23 @@ export class CrStatesWriter {
 }
 
 /** Returns the part of an entry before its poll time. */
-function headOf({ monitored, verdict }: PublishedCache, index: number): ByteString {
-  const { isAvailable, ipv4Available, ipv6Available } = verdict ?? DOWN;
+function headOf({ monitored, verdict }: PublishedCache, index: number, view: CrStatesView): ByteString {
+  const { isAvailable, ipv4Available, ipv6Available, cause } = verdict ?? DOWN;
   const status = statusText(verdict);
   const key = `${index === 0 ? '' : ','}${htmlSafeString(monitored.name)}`;
   const flags = `"isAvailable":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
-  return byteString(`${key}:{${flags},"status":${htmlSafeString(status)},`);
+  const findings = view.hasFindings ? findingsText(cause) : '';
+  return byteString(`${key}:{${flags},"status":${htmlSafeString(status)},${findings}`);
+}
+
+/** Peers act only on overloads and holds. All other entries stay those of the Go monitor. */
+function findingsText(cause: Cause): string {
+  const { overload, overloadedOn, needs, hold } = findingsOf(cause);
+  if (overload === undefined && hold === undefined) return '';
+  // The text has whole seconds, and peers that read it must end the hold at the same time.
+  const rounded = hold && { ...hold, untilMs: Math.round(hold.untilMs / 1000) * 1000 };
+  const sent: SentFindings = { overload, overloadedOn, needs, hold: rounded, cause: explain(cause) };
+  return `"findings":${JSON.stringify(sent)},`;
 }
 
 /** Writes the parts straight into one buffer, which saves a copy of the whole document. */

@@ -12,6 +12,7 @@ const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
 const change = (name: string): AvailabilityEvent => ({
   timeMs: T,
   description: 'Protocol (IPv4) REPORTED - gone (health) ',
+  cause: { kind: 'poll-failed', reason: 'gone', second: null, interfaces: [] },
   name,
   type: 'EDGE',
   isAvailable: false,
@@ -72,7 +73,7 @@ describe('the event stream', () => {
     assert.match(client.text, /^retry: \d+\n\n/);
   });
 
-  it('sends the fields of EventLog', async (t) => {
+  it('sends the fields of EventLog, and the status without the protocol and the poller', async (t) => {
     const { port } = await stream(t, ['edge-1']);
     const { client, names } = await listen(t, port);
     await until('the events arrive', () => names().length === 1);
@@ -83,6 +84,8 @@ describe('the event stream', () => {
       description: 'Protocol (IPv4) REPORTED - gone (health) ',
       name: 'edge-1',
       hostname: 'edge-1',
+      reason: 'REPORTED - gone',
+      cause: { summary: 'gone', isProblem: true },
       type: 'EDGE',
       isAvailable: false,
       ipv4Available: false,

@@ -1,6 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { MonitorEvent } from '../api/shared-schemas.ts';
 import type { NumberedEvent } from '../health/events.ts';
+import { explain } from '../health/explain.ts';
+import { described } from '../health/findings.ts';
+import { statusText } from '../health/status-text.ts';
 import { OpenStreams } from './http/open-streams.ts';
 import { parseQuery, queryOf } from './http/url.ts';
 
@@ -20,6 +23,11 @@ const eventRecord = (event: NumberedEvent): MonitorEvent => ({
   ipv4Available: event.ipv4Available,
   ipv6Available: event.ipv6Available,
 });
+
+function withCause(event: NumberedEvent): MonitorEvent {
+  const { cause = described(event.description) } = event;
+  return { ...eventRecord(event), reason: statusText({ cause }), cause: explain(cause) };
+}
 
 /** Enough for any team. Each listener costs a connection and one write for each burst of events. */
 export const MAX_LISTENERS = 64;
@@ -98,7 +106,7 @@ export class EventStream {
 
   #textOf(events: readonly NumberedEvent[]): string {
     return events
-      .map((event) => `id: ${this.#boot}-${event.index}\ndata: ${JSON.stringify(eventRecord(event))}\n\n`)
+      .map((event) => `id: ${this.#boot}-${event.index}\ndata: ${JSON.stringify(withCause(event))}\n\n`)
       .join('');
   }
 }

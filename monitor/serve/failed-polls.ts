@@ -1,6 +1,6 @@
 import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
+import { shortError } from '../health/parse-status-text.ts';
 import { oneLine, plural } from '../history/causes/texts.ts';
-import { causeFirst } from '../ui/page/reasons.ts';
 
 const MAX_CAUSES = 2;
 const MAX_CAUSE_LENGTH = 45;
@@ -17,10 +17,14 @@ export function failedPolls(caches: readonly CacheState[]): string | null {
     if (last.error === null) return null;
     errors.push(last.error);
   }
-  const causes = [...Map.groupBy(errors, causeFirst)].sort(([, a], [, b]) => b.length - a.length);
+  const causes = [...Map.groupBy(errors, shortError)].sort(([, a], [, b]) => b.length - a.length);
   const texts = causes
     .slice(0, MAX_CAUSES)
     .map(([cause, { length }]) => `${oneLine(cause, MAX_CAUSE_LENGTH)} (${plural(length, 'cache')})`);
   if (causes.length > MAX_CAUSES) texts.push('others');
   return texts.join(', ') || null;
 }
+
+/** Adds the member `shortError` if there is an error. */
+export const withShortError = <T extends { readonly error: string | null }>(failed: T): T =>
+  failed.error === null ? failed : { ...failed, shortError: shortError(failed.error) };

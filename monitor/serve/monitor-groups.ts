@@ -6,6 +6,7 @@ import type { CacheState } from '../health/cache-state.ts';
 import { isPolledLocally } from '../health/cache-state.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
 import type { PeerContact } from '../peers/peer-states.ts';
+import { withShortError } from './failed-polls.ts';
 import { rfc3339 } from './http/json-text.ts';
 import type { Served } from './served.ts';
 
@@ -67,7 +68,8 @@ export function withContacts(
     const known = own ? peering.states.get(member.name) : groups?.memberContact(member.name);
     const contact = member.self ? sinceStart : contactOf(known);
     const isStopped = contact.error !== null && starts.wasStopped(member.name, contact.since?.timeMs ?? 0);
-    return { ...member, ...contact, ...(isStopped && { isStopped }) };
+    const marks = { ...(isStopped && { isStopped }), ...(known?.isUnreadable && { isUnreadable: true }) };
+    return { ...member, ...withShortError(contact), ...marks };
   };
   const groupOf = (group: GroupView): GroupView & MonitorGroup => ({
     ...group,
@@ -77,5 +79,6 @@ export function withContacts(
       : contactOf(groups?.states.get(group.name))),
     members: group.members.map((member) => memberOf(member, group.own)),
   });
-  return { ...view, groups: view.groups.map(groupOf) };
+  const site = view.site && { ...view.site, others: view.site.others.map(withShortError) };
+  return { ...view, groups: view.groups.map(groupOf), ...(site && { site }) };
 }

@@ -1,4 +1,5 @@
 import { PerformanceObserver } from 'node:perf_hooks';
+import type { ProcessStats } from '../api/go-routes.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { float64, int64, uint64 } from '../health/go-numbers.ts';
 import type { PeerState } from '../peers/peer-states.ts';
@@ -52,7 +53,7 @@ export function processStats(
   const target = Math.round(runtime.targetIntervalMs);
   // There is no percentile until a cache was polled twice. We report 0; the Go monitor drops the connection.
   const percentile = Math.round(Float64Array.from(spans).sort()[Math.floor(spans.length * 0.95)] ?? 0);
-  const stats = {
+  const stats: ProcessStats = {
     'Max Memory (MB)': text(runtime.residentBytes / MB),
     'git-revision': identity.gitRevision,
     'Error Count': text(runtime.errors),

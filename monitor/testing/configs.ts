@@ -20,6 +20,7 @@ import { parseMonitorSettings } from '../config/monitor-settings.ts';
 import { parseOpsSettings } from '../config/ops-settings.ts';
 import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.ts';
 import { CacheStates, type HealthConfig } from '../health/cache-states.ts';
+import { HEALTHY } from '../health/cause.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { judge } from '../health/verdict.ts';
@@ -178,7 +179,7 @@ export function recordPathLost(states: CacheStates, cache: string, endMs: number
   const state = states.get(name);
   if (state === undefined) throw new Error(`no cache is called "${cache}"`);
   states.markPolled(name);
-  const second = { upFrom: groupName(group), text: `down from emea, up from ${group}` };
+  const second = { upFrom: groupName(group), failing: ['emea'], answer: { by: group, cause: HEALTHY } };
   states.receive(name, {
     verdict: judge(state.monitored, 'ipv4', { ...failure, second }, state.verdict, 'both'),
     replacesOwn: { family: 'ipv4', upFrom: { ...state.upFrom, ipv4: second.upFrom } },

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { explainText } from '../health/parse-status-text.ts';
 import { listVerdicts } from './page/cache-verdicts.ts';
 import type { CacheDetail, MonitorGroups, PeerStates } from './page/types.ts';
 
@@ -8,6 +9,7 @@ const own = {
   ipv4Available: false,
   ipv6Available: false,
   reason: 'REPORTED - gone',
+  cause: { summary: 'gone' },
   poller: 'health',
   timeMs: 1,
   from: null,
@@ -52,7 +54,11 @@ describe('the verdicts on a cache', () => {
 
   it('have every group and monitor that the status text names', () => {
     const named = (reason: string) =>
-      lines(cache({ own: { ...own, reason } }), {}, { amer: { 'edge-1': [up] }, emea: {} }).slice(2);
+      lines(
+        cache({ own: { ...own, reason, cause: explainText(reason) } }),
+        {},
+        { amer: { 'edge-1': [up] }, emea: {} },
+      ).slice(2);
     assert.deepEqual(named('REPORTED - down from amer, emea: gone'), [
       'group amer: false gone',
       'group emea: false gone',

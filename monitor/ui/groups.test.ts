@@ -137,7 +137,10 @@ describe('the state of a member', () => {
     [{ since, error: null }, 'live'],
     [{ since, error: null, live: false }, 'recovering'],
     [{ since, error: 'fetch error: refused', live: false, lastSeenMs: null }, 'lost'],
-    [{ since, error: 'id a url b its answer cannot be read: invalid JSON' }, 'unreadable'],
+    [
+      { since, error: 'id a url b its answer cannot be read: invalid JSON', isUnreadable: true },
+      'unreadable',
+    ],
   ];
   for (const [changes, state] of cases)
     it(state, () => assert.equal(stateOf(member('a', changes), false), state));

@@ -94,7 +94,13 @@ it('the event of a kept cache says so once', () => {
   const share = 'only 4 of 8 caches pass their thresholds';
   const event = { time: 1, index: 1, name: 'full', type: 'EDGE', isAvailable: true } as MonitorEvent;
   const changes = loggedChanges(
-    [{ ...event, description: `REPORTED - kept available: ${share}; loadavg too high` }],
+    [
+      {
+        ...event,
+        description: `REPORTED - kept available: ${share}; loadavg too high`,
+        cause: { summary: 'loadavg too high', keptBecause: share },
+      },
+    ],
     initialState,
     () => null,
   );

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { explainText } from '../health/parse-status-text.ts';
 import { UNMEASURED } from '../health/status-text.ts';
+import { withCause } from '../history/change.ts';
 import { newCache } from './page/cache-rows.ts';
 import { reasonOf } from './page/cache-texts.ts';
 import { asIncident, incidentTexts } from './page/incident-texts.ts';
-import { causeFirst, eventStatus, withPeriod } from './page/reasons.ts';
+import { causeText, withPeriod } from './page/reasons.ts';
 import { isSite } from './page/sites.ts';
 import type { Cache, Change, MonitorGroups } from './page/types.ts';
 
@@ -12,6 +14,15 @@ const FETCH = 'id edge-1 url http://192.0.2.1/_astats fetch error: Get "http://1
 const REFUSED = `${FETCH}dial tcp 192.0.2.1:80: connect: connection refused; bond0: not found in polled data`;
 const SERVICE_REFUSED = REFUSED.replace('error: ', 'error: health.service.url: ');
 const LOAD = 'loadavg too high (30.50 > 25.00)';
+
+const causeFirst = (status: string) => causeText(explainText(status));
+
+/** Adds the causes that a monitor serves with these texts. */
+const served = (cache: Cache): Cache => ({
+  ...cache,
+  cause: explainText(cache.reason),
+  peerCause: cache.peerReason === null ? null : explainText(cache.peerReason),
+});
 
 describe('a status text is reworded with the cause first', () => {
   const rows: readonly [wire: string, shown: string][] = [
@@ -69,9 +80,6 @@ describe('a status text is reworded with the cause first', () => {
     for (const text of ['', 'bond0: not found - really', 'down for tm-02; available for this monitor'])
       assert.equal(causeFirst(text), text);
   });
-
-  it('an event has it between the protocol and the poller', () =>
-    assert.equal(eventStatus(`Protocol (IPv4) REPORTED - ${LOAD} (health) `), `REPORTED - ${LOAD}`));
 });
 
 describe('the reason in a row', () => {
@@ -92,7 +100,10 @@ describe('the reason in a row', () => {
       'connection refused, seen by emea; disputed: amer reaches it',
     ],
     [
-      { downFamily: 'ipv6', familyFailure: { timeMs: 0, isLonger: false, error: REFUSED } },
+      {
+        downFamily: 'ipv6',
+        familyFailure: { timeMs: 0, isLonger: false, error: REFUSED, shortError: causeFirst(REFUSED) },
+      },
       'connection refused over IPv6; available over IPv4',
     ],
   ];
@@ -103,20 +114,21 @@ describe('the reason in a row', () => {
     reason: 'REPORTED - available',
   } as const;
   for (const [changes, shown] of rows)
-    it(shown, () => assert.equal(reasonOf({ ...newCache('edge-1'), ...healthy, ...changes }), shown));
+    it(shown, () => assert.equal(reasonOf(served({ ...newCache('edge-1'), ...healthy, ...changes })), shown));
 });
 
 describe('an incident', () => {
-  const change = (changes: Partial<Change>): Change => ({
-    timeMs: 0,
-    subject: 'cache',
-    name: 'a',
-    cachegroup: 'paris',
-    kind: 'down',
-    incident: '1',
-    reason: `REPORTED - ${LOAD}`,
-    ...changes,
-  });
+  const change = (changes: Partial<Change>): Change =>
+    withCause({
+      timeMs: 0,
+      subject: 'cache',
+      name: 'a',
+      cachegroup: 'paris',
+      kind: 'down',
+      incident: '1',
+      reason: `REPORTED - ${LOAD}`,
+      ...changes,
+    });
   const rows: readonly [changes: Partial<Change>, shown: string][] = [
     [{ seenBy: 'amer-0' }, `down: ${LOAD}`],
     [{ kind: 'up', reason: 'REPORTED - available' }, 'up'],
@@ -160,9 +172,9 @@ describe('an incident', () => {
 
 it('a state that nobody can confirm is called the last known one, once', () => {
   const cache = { ...newCache('edge'), condition: 'available', isUnconfirmed: true } as const;
-  assert.equal(reasonOf({ ...cache, reason: 'REPORTED - available' }), 'last known state: available');
+  assert.equal(reasonOf(served({ ...cache, reason: 'REPORTED - available' })), 'last known state: available');
   assert.equal(
-    reasonOf({ ...cache, reason: 'REPORTED - available; last known state, no answer from amer' }),
+    reasonOf(served({ ...cache, reason: 'REPORTED - available; last known state, no answer from amer' })),
     'the cache does not answer, seen by amer; last known state: available',
   );
 });

@@ -27,7 +27,11 @@ test('the releases have names of every kind', () => {
 
 for (const [from, to, lost] of [
   ['"test:quick"', '"test:fast"', 'npm script: test:quick'],
-  ["  'cachegroup',\n", "  'new',\n  'cachegroup',\n", 'position in /api/caches: cachegroup at 1'],
+  [
+    '"title": "cachegroup"',
+    '"title": "new" }, { "title": "cachegroup"',
+    'position in /api/caches: cachegroup at 1',
+  ],
   ['tm_peer_up{peer}', 'tm_peer_up{name}', 'metric: tm_peer_up{peer}'],
   ['"isAvailable"', '"available"', 'route: /publish/CrStates caches.*.isAvailable'],
   ['"replicas"', '"members"', 'chart value: groups.*.replicas'],

@@ -78,7 +78,8 @@ test('the demo shows three sites, one of which is cut off and returns', {
       const json = await (await route.fetch()).json();
       const [newYork, tokyo] = json.site.others;
       newYork.split = 'another';
-      Object.assign(tokyo, { state: 'certificate', split: null, error: 'its certificate has expired' });
+      const error = 'its certificate has expired';
+      Object.assign(tokyo, { state: 'certificate', split: null, error, shortError: error });
       await route.fulfill({ json });
     });
     await page.setViewportSize(phone);

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import axe from 'axe-core';
 import type { Locator, Page } from 'playwright-core';
+import { explainText } from '../../../monitor/health/parse-status-text.ts';
 
 export const rows = (page: Page): Locator => page.locator('#caches-grid .rows .row:not([hidden])');
 
@@ -39,13 +40,15 @@ export async function axeFindings(page: Page): Promise<string[]> {
   return violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
 }
 
-/** Overrides these cells of `/api/caches` for the last two caches. */
+/** Overrides these cells of `/api/caches` for the last two caches. A `reason` brings its `cause`. */
 export async function replaceCells(page: Page, cells: Readonly<Record<string, unknown>>): Promise<void> {
+  const { reason } = cells;
+  const all = typeof reason === 'string' ? { ...cells, cause: explainText(reason) } : cells;
   await page.route('**/api/caches', async (route) => {
     const response = await route.fetch();
     const json = await response.json();
     for (const row of json.rows.slice(-2))
-      for (const [field, value] of Object.entries(cells)) row[json.fields.indexOf(field)] = value;
+      for (const [field, value] of Object.entries(all)) row[json.fields.indexOf(field)] = value;
     await route.fulfill({ response, json });
   });
 }

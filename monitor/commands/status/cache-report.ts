@@ -1,5 +1,8 @@
 /** Collects what `status CACHE` shows. `--json` prints the report, so its members are public. */
+
+import { explained } from '../../health/parse-status-text.ts';
 import type { Availability } from '../../history/availability.ts';
+import { causeText } from '../../ui/page/reasons.ts';
 import type {
   CacheDetail,
   CacheHistory,
@@ -19,6 +22,14 @@ import { suggest } from './suggestions.ts';
 const MAX_POLLS = 10;
 const MAX_CHANGES = 10;
 
+/** `cause` is `reason` in the words of the web UI. */
+type InWords<T> = Omit<T, 'cause'> & { readonly cause: string };
+
+const inWords = <T extends Pick<Change, 'reason' | 'cause'>>(record: T): InWords<T> => ({
+  ...record,
+  cause: causeText(explained(record).cause),
+});
+
 export interface CacheReport {
   readonly monitor: MonitorStatus;
   readonly cache: CacheStatus & Pick<CacheDetail, 'fqdn' | 'profile' | 'hasIpv4' | 'hasIpv6'>;
@@ -26,10 +37,10 @@ export interface CacheReport {
   readonly measuredBy: string | null;
   readonly limits: readonly Limit[];
   /** `from` is the monitor or group that has reported the verdict, or null if it is the monitor's own. */
-  readonly verdicts: readonly (MonitorVerdict & { readonly from: string | null })[];
+  readonly verdicts: readonly InWords<MonitorVerdict & { readonly from: string | null }>[];
   /** Newest first, like `changes`. */
   readonly polls: readonly HistoryPoll[];
-  readonly changes: readonly Pick<Change, 'timeMs' | 'kind' | 'reason'>[];
+  readonly changes: readonly InWords<Pick<Change, 'timeMs' | 'kind' | 'reason'>>[];
   /** Null if the monitor keeps none. */
   readonly availability: Readonly<Record<'day' | 'week', Availability>> | null;
   /** The parts of the report that are missing, and why. */
@@ -68,7 +79,8 @@ export async function readCacheReport(client: MonitorClient, given: string): Pro
     limits: detail.limits ?? detail.thresholds.map(withoutValue),
     verdicts: verdictsOf(monitor.name, detail),
     polls: measuredBy === null ? [] : (history?.polls.slice(-MAX_POLLS).reverse() ?? []),
-    changes: log?.changes.map(({ timeMs, kind, reason }) => ({ timeMs, kind, reason })) ?? [],
+    changes:
+      log?.changes.map(({ timeMs, kind, reason, cause }) => inWords({ timeMs, kind, reason, cause })) ?? [],
     availability: history?.availability ?? null,
     notes,
   };
@@ -129,11 +141,12 @@ function verdictsOf(name: string, { own, peers = [], pollerVerdicts = [] }: Deta
       ipv4Available: own?.ipv4Available ?? null,
       ipv6Available: own?.ipv6Available ?? null,
       reason: own?.reason ?? 'no verdict',
+      cause: own?.cause,
       from: own?.from ?? null,
     },
     ...[...pollerVerdicts, ...peers].map((other) => ({ ...other, from: null })),
   ];
-  return all.filter((one, index) => all.findIndex((other) => other.name === one.name) === index);
+  return all.filter((one, index) => all.findIndex((other) => other.name === one.name) === index).map(inWords);
 }
 
 const withoutValue = ({ stat, comparator, value }: CacheDetail['thresholds'][number]): Limit => ({

@@ -1,5 +1,6 @@
 /** Interprets the rows of `/api/caches`. */
-import { cacheOf, readRows } from '../../ui/page/cache-rows.ts';
+import { explainText, shortError } from '../../health/parse-status-text.ts';
+import { applyRow, newCache, readRows } from '../../ui/page/cache-rows.ts';
 import { reasonOf as causeOf } from '../../ui/page/cache-texts.ts';
 import type { CacheDetail, CacheRow, CacheTableDocument, Since } from '../../ui/page/types.ts';
 
@@ -48,9 +49,12 @@ export function readCaches(
   failures?: CacheDetail['familyFailures'],
 ): readonly CacheStatus[] {
   const disputed = new Set(document.disputed);
-  return readRows(document).map((listed) => {
-    const row =
-      failures && listed.downFamily ? { ...listed, familyFailure: failures[listed.downFamily] } : listed;
+  return readRows(document, explainText).map((listed) => {
+    const failure = failures && listed.downFamily ? failures[listed.downFamily] : listed.familyFailure;
+    const row = {
+      ...listed,
+      familyFailure: failure && { shortError: shortError(failure.error), ...failure },
+    };
     const { name, type, status } = row;
     const state = stateOf(row);
     const has: Readonly<Record<Flag, boolean>> = {
@@ -68,7 +72,7 @@ export function readCaches(
     const since = sinceOf(row);
     const reason = reasonOf(row, state, has.errors);
     const cachegroup = document.cachegroups[row.cachegroup] ?? '';
-    const cause = causeOf(cacheOf(row, cachegroup, has.disputed));
+    const cause = causeOf(applyRow(newCache(name), row, cachegroup, has.disputed));
     return { name, cachegroup, type, status, state, flags, since, reason, cause };
   });
 }

@@ -1,7 +1,6 @@
 /** Writes the reports as lines for people. Scripts use `--json`, so the layout may change. */
 import type { Availability } from '../../history/availability.ts';
 import { shareText } from '../../ui/page/format.ts';
-import { causeFirst } from '../../ui/page/reasons.ts';
 import { routersTile } from '../../ui/page/routers.ts';
 import type { Limit } from '../../ui/page/types.ts';
 import type { CacheReport } from './cache-report.ts';
@@ -89,7 +88,7 @@ export function cacheLines(report: CacheReport): readonly string[] {
         upOrDown(one.isAvailable),
         upOrDown(one.ipv4Available, cache.hasIpv4),
         upOrDown(one.ipv6Available, cache.hasIpv6),
-        causeFirst(one.reason),
+        one.cause,
       ]),
     ),
     ...section(
@@ -108,7 +107,7 @@ export function cacheLines(report: CacheReport): readonly string[] {
     ...section(
       'Recent changes',
       ['TIME', 'CHANGE', 'REASON'],
-      changes.map(({ timeMs, kind, reason }) => [utc(timeMs), kind, causeFirst(reason)]),
+      changes.map(({ timeMs, kind, cause }) => [utc(timeMs), kind, cause]),
     ),
   ];
 }

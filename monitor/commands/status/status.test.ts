@@ -84,6 +84,18 @@ admin   london      out                      2026-05-07T04:03:01Z  >2m5s  set to
     assert.match(stdout, /^Routers have stopped asking. The last request went to tm-2, 5 min ago.$/m);
   });
 
+  it('shows the cause that the monitor serves, and reads the text of an earlier release', async (t) => {
+    const row = {
+      name: 'full',
+      state: 'down',
+      reason: 'REPORTED - available; eth0:1: maximum bandwidth exceeded',
+    };
+    const causeOf = async (one: Row) =>
+      JSON.parse((await (await statusAt(t, fakeMonitor([one])))('--json')).stdout).caches[0].cause;
+    assert.equal(await causeOf({ ...row, cause: { summary: 'as served' } }), 'as served');
+    assert.equal(await causeOf(row), 'maximum bandwidth exceeded: interface eth0:1');
+  });
+
   it('is not ready without a quorum', async (t) => {
     const status = await statusAt(t, fakeMonitor(caches, { '/api/overview': { quorumProblem: 'no peers' } }));
     const { exitCode, stdout } = await status();

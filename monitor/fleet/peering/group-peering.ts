@@ -11,6 +11,7 @@ import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.
 import { NO_ANSWER, type PeerOpinion } from '../../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
+  isUnreadable,
   type PeerContact,
   PeerStates,
   type PolledPeer,
@@ -269,7 +270,7 @@ export class GroupPeering {
     // The balancer of a dead site responds with 503 too.
     if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(result.url))
       this.#options.verdicts.reports.groupIsStarting(group);
-    this.#noteContact(member, error, endMs);
+    this.#noteContact(member, error, isUnreadable(polled.outcome), endMs);
     if ('isUnknownRoute' in outcome) this.#failures.set(member, outcome);
     else this.#failures.delete(member);
     if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
@@ -330,10 +331,14 @@ export class GroupPeering {
     return { polled: { peer: group, ...times, outcome: { kind: 'answer', answer } }, known };
   }
 
-  #noteContact(member: MonitorName, error: string | null, timeMs: number): void {
+  #noteContact(member: MonitorName, error: string | null, isUnreadable: boolean, timeMs: number): void {
     const before = this.#contacts.get(member);
     const hasChanged = (before?.error === null) !== (error === null);
-    this.#contacts.set(member, { error, since: sinceAfter(before?.since ?? null, hasChanged, timeMs) });
+    this.#contacts.set(member, {
+      error,
+      isUnreadable,
+      since: sinceAfter(before?.since ?? null, hasChanged, timeMs),
+    });
   }
 
   #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {

@@ -24,6 +24,10 @@ function parseOutcome(request: string, outcome: FetchOutcome, endMs: number): Po
   try {
     return { kind: 'answer', answer: readPeerAnswer(outcome.body, endMs) };
   } catch (error) {
-    return { kind: 'error', reason: `${request} its answer cannot be read: ${reasonOf(error)}` };
+    return {
+      kind: 'error',
+      reason: `${request} its answer cannot be read: ${reasonOf(error)}`,
+      isUnreadable: true,
+    };
   }
 }

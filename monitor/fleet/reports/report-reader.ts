@@ -2,7 +2,7 @@
 
 import { type CacheName, cacheName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { described } from '../../health/findings.ts';
+import { receivedCause } from '../../health/explain.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import type { NameHere } from '../../peers/other-snapshots.ts';
@@ -80,7 +80,7 @@ export function mergeReport(
       isAvailable,
       ipv4Available,
       ipv6Available,
-      cause: findings ? described(status, findings) : parseStatusText(status, report.timeMs),
+      cause: findings ? receivedCause(status, findings) : parseStatusText(status, report.timeMs),
     }),
   );
   const observationOf = ([

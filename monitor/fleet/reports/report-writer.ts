@@ -4,6 +4,7 @@ import { cacheName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { HEALTHY } from '../../health/cause.ts';
+import { sentFindings } from '../../health/explain.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
 import type { Verdict } from '../../health/verdict.ts';
@@ -248,5 +249,5 @@ function outlastsPoller({ result, verdict }: Observation): boolean {
 function verdictRow(verdict: Verdict): VerdictRow {
   const { isAvailable, ipv4Available, ipv6Available, cause } = verdict;
   const row = [isAvailable, ipv4Available, ipv6Available, statusText(verdict)] as const;
-  return cause === HEALTHY ? row : [...row, findingsOf(cause)];
+  return cause === HEALTHY ? row : [...row, sentFindings(cause)];
 }

@@ -4,12 +4,14 @@ import type { Family, PollingProtocol } from '../../../common/snapshot/polling-p
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Measurement, PollError } from '../../health/cause.ts';
 import { isProtected, protectedVerdict } from '../../health/damping.ts';
+import { problem } from '../../health/explanation.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import { described } from '../../health/findings.ts';
 import { isActive, isEjected } from '../../health/hold.ts';
 import { lastEvaluation } from '../../health/local-polls.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { withOverload } from '../../health/overload.ts';
+import { shortError } from '../../health/parse-status-text.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { UNMEASURED } from '../../health/status-text.ts';
 import {
@@ -107,9 +109,9 @@ function failure(
   protocol: PollingProtocol,
 ): Result {
   const isUnmeasured = isServing === true && !isEjected(hold, endMs);
-  const cause = isUnmeasured
-    ? described(reason, { overload: 'unmeasured', isTooSlow, isDenied })
-    : described(reason.replace(UNMEASURED, ''), { isTooSlow, isDenied });
+  const text = isUnmeasured ? reason : reason.replace(UNMEASURED, '');
+  const overload = isUnmeasured ? 'unmeasured' : undefined;
+  const cause = described(text, { overload, isTooSlow, isDenied }, problem(shortError(text)));
   const verdict = verdictAfter(monitored, family, false, cause, previous, protocol);
   if (!isProtected(monitored) || !isUnmeasured) return { result: 'failed', verdict };
   const serving = verdictAfter(monitored, family, true, cause, null, protocol);

@@ -2,9 +2,10 @@
 
 import type { GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { Findings } from '../../health/cause.ts';
-import { HEALTHY, NO_CAUSE, type SecondOpinion } from '../../health/cause.ts';
+import { type Cause, type Findings, HEALTHY, NO_CAUSE, type SecondOpinion } from '../../health/cause.ts';
 import { isProtected } from '../../health/damping.ts';
+import { explain, noted } from '../../health/explain.ts';
+import { lastKnown } from '../../health/explanation.ts';
 import { described, findingsOf, isEjection } from '../../health/findings.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
@@ -37,25 +38,25 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   if (row !== 'down' && observations.every(isAnswer)) return row === 'other' ? withSlowPaths(plain) : plain;
   const failures = observations.filter((one) => !isAnswer(one));
   const findings = findingsOf(by.verdict.cause);
-  const withText = (text: string, more?: Findings): AddressVerdict => ({
-    ...plain,
-    verdict: { ...by.verdict, cause: described(text, { ...findings, ...more }) },
-  });
-  const failureText = (failure: Observation, second: SecondOpinion | null): string =>
-    statusText({
-      cause: checkPoll(monitored, { kind: 'error', reason: errorOf(failure), ...(second && { second }) }),
+  const withCause = (cause: Cause): AddressVerdict => ({ ...plain, verdict: { ...by.verdict, cause } });
+  const withFailure = (failure: Observation, second: SecondOpinion | null, more?: Findings) => {
+    const cause = checkPoll(monitored, {
+      kind: 'error',
+      reason: errorOf(failure),
+      ...(second && { second }),
     });
-  if (row === 'unknown')
-    return withText(
-      `${statusText(by.verdict)}; last known state, the cache does not answer ${groupsOf(failures)}`,
-      {
-        isLastState: true,
-      },
-    );
+    return withCause(described(statusText({ cause }), { ...findings, ...more }, explain(cause)));
+  };
+  if (row === 'unknown') {
+    const groups = groupsOf(failures);
+    const text = `${statusText(by.verdict)}; last known state, the cache does not answer ${groups.join(', ')}`;
+    const explanation = lastKnown(explain(by.verdict.cause), groups);
+    return withCause(described(text, { ...findings, isLastState: true }, explanation));
+  }
   if (!isAnswer(by)) {
     if (by.observer.isOlder && by.isScheduled) return plain;
     const first = failures.find((one) => one.isScheduled && isServing(one) === isServing(by)) ?? by;
-    return withText(failureText(first, downFrom(failures, usesSecondOpinions)));
+    return withFailure(first, downFrom(failures, usesSecondOpinions));
   }
   const { lostPaths, own } = address;
   // The failure of one member is no news while another member of the owner answers.
@@ -63,7 +64,7 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   if (lostPaths[0] === undefined || !isNews) return plain;
   const second = answeredElsewhere(by, lostPaths, address);
   return {
-    ...withText(failureText(lostPaths[0], second), { upFrom: second.upFrom ?? undefined }),
+    ...withFailure(lostPaths[0], second, { upFrom: second.upFrom ?? undefined }),
     upFrom: second.upFrom,
   };
 }
@@ -73,10 +74,7 @@ function withSlowPaths(part: AddressVerdict): AddressVerdict {
   const { address, by, verdict } = part;
   const slow = address.observations.filter((one) => one.isScheduled && isSlow(one));
   if (slow.length === 0 || by.result !== 'healthy') return part;
-  const cause = described(
-    `${statusText(verdict)}; slow only from ${groupsOf(slow)}`,
-    findingsOf(verdict.cause),
-  );
+  const cause = noted(verdict.cause, `slow only from ${groupsOf(slow).join(', ')}`);
   return { ...part, verdict: { ...verdict, cause } };
 }
 
@@ -93,13 +91,12 @@ const errorOf = ({ verdict }: Observation): string =>
 function answeredElsewhere(by: Observation, failed: readonly Observation[], address: Address): SecondOpinion {
   const { group, name } = by.observer;
   const isSameGroup = failed.some(({ observer }) => observer.group === group);
-  const down = `down from ${isSameGroup ? namesOf(failed.map(({ observer }) => observer.name || observer.group)) : groupsOf(failed)}`;
-  const from = (isSameGroup && name) || group;
-  if (by.result === 'healthy') return { upFrom: group, text: `${down}, up from ${from}` };
+  const failing = namesOf(failed.map(({ observer }) => (isSameGroup && observer.name) || observer.group));
+  const answer = { by: (isSameGroup && name) || group, cause: by.verdict.cause };
+  if (by.result === 'healthy') return { upFrom: group, failing, answer };
   if (by.isScheduled && !address.observations.includes(by))
-    return { upFrom: null, text: `overloaded when it last answered; down from ${groupsOf(failed)}` };
-  const reason = statusText(by.verdict).replace(/^\w+ - /, '');
-  return { upFrom: null, text: `${down}, unhealthy from ${from} (${reason})` };
+    return { upFrom: null, failing: groupsOf(failed), wasOverloaded: true };
+  return { upFrom: null, failing, answer };
 }
 
 /** Names the groups, the pollers first. Without a second opinion, the text is the Go monitor's. */
@@ -107,13 +104,11 @@ function downFrom(failures: readonly Observation[], usesSecondOpinions: boolean)
   const sorted = (isScheduled: boolean): GroupName[] =>
     failures.flatMap((one) => (one.isScheduled === isScheduled ? [one.observer.group] : [])).sort();
   const groups = [...new Set([...sorted(true), ...sorted(false)])];
-  return groups.length > 1 && usesSecondOpinions
-    ? { upFrom: null, text: `down from ${groups.join(', ')}` }
-    : null;
+  return groups.length > 1 && usesSecondOpinions ? { upFrom: null, failing: groups } : null;
 }
 
-const namesOf = (names: readonly string[]): string => [...new Set(names)].sort().join(', ');
-const groupsOf = (observations: readonly Observation[]): string =>
+const namesOf = (names: readonly string[]): string[] => [...new Set(names)].sort();
+const groupsOf = (observations: readonly Observation[]): string[] =>
   namesOf(observations.map(({ observer }) => observer.group));
 
 /** Returns the verdict on a cache: up if it is up over any family, with the text of the latest poll. */

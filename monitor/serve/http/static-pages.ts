@@ -114,7 +114,7 @@ export async function builtInFiles(): Promise<string[]> {
     files.some(({ file }) => file === browserName(name)),
   );
   const parts = (await readdir(path.join(BUILT_IN_UI, PARTS)))
-    .filter((name) => path.extname(browserName(name)) in contentTypes && !/\.i?test\.ts$/.test(name))
+    .filter((name) => path.extname(browserName(name)) in contentTypes && !/(^types|\.i?test)\.ts$/.test(name))
     .map((name) => `${PARTS}/${name}`);
   return [...top, ...parts];
 }

@@ -17,7 +17,10 @@ import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
+import { type Cause, HEALTHY } from '../../health/cause.ts';
+import { explain } from '../../health/explain.ts';
 import type { PollerState } from '../../health/local-polls.ts';
+import { explained, shortError } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { CdnHistory } from '../../history/cdn-history.ts';
@@ -28,10 +31,11 @@ import { cacheFilter, tableState } from '../cache-filter.ts';
 import {
   currentVitals,
   interfaceStatus,
+  localCause,
   localStatusText,
-  shownStatusText,
   soleInterfaceKbps,
 } from '../cache-statuses.ts';
+import { withShortError } from '../failed-polls.ts';
 import { type ResponseBody, responseBody } from '../http/cached-response.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
@@ -53,8 +57,8 @@ export interface CacheTableSource {
   readonly downFamilyOf?: (state: CacheState) => Family | null;
   /** Returns true if the verdict is only the last known state, which no monitor can confirm now. */
   readonly isUnconfirmed?: (state: CacheState) => boolean;
-  /** Returns the reason that routers get if a peer takes the cache down, and otherwise null. */
-  readonly peerReasonOf?: (state: CacheState) => string | null;
+  /** Returns the cause that routers get if a peer takes the cache down, and otherwise null. */
+  readonly peerCauseOf?: (state: CacheState) => Cause | null;
 }
 
 export interface CacheDetailSource extends CacheTableSource {
@@ -134,6 +138,8 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
   const families = marks.kept?.verdict ?? verdict;
   const { errorShare, typicalErrorShare } = errorShares(state, marks);
   const downFamily = source.downFamilyOf?.(state) ?? null;
+  const failure = downFamily && state.polls.failing[downFamily];
+  const [cause, peerCause] = [localCause(state, marks), source.peerCauseOf?.(state) ?? null];
   const row: CacheRow = {
     name: monitored.name,
     cachegroup: cachegroups.get(monitored.server.cachegroup) ?? 0,
@@ -151,7 +157,7 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
     connections: values.connections,
     healthMs: values.healthMs,
     lastPollMs: state.lastPollMs,
-    reason: shownStatusText(state, marks),
+    reason: statusText({ cause }),
     upFrom: upFromOf(state),
     keptBy: marks.kept?.pool.scope ?? null,
     heldFor: marks.hold?.reason ?? null,
@@ -159,9 +165,11 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
     typicalErrorShare,
     downFamily,
     isUnconfirmed: source.isUnconfirmed?.(state) ?? false,
-    peerReason: source.peerReasonOf?.(state) ?? null,
-    familyFailure: downFamily && state.polls.failing[downFamily],
+    peerReason: peerCause && statusText({ cause: peerCause }),
+    familyFailure: failure && withShortError(failure),
     limitKbps: limitKbpsOf(monitored, values),
+    cause: cause === HEALTHY ? null : explain(cause),
+    peerCause: peerCause && explain(peerCause),
   };
   return cacheTableFields.map((field) => row[field]);
 }
@@ -221,6 +229,7 @@ export function cacheDetail(query: Query, source: CacheDetailSource, from = NOT_
               ipv4Available: verdict.ipv4Available,
               ipv6Available: verdict.ipv6Available,
               reason: localStatusText(state),
+              cause: explain(localCause(state)),
               poller: judgedBy(state),
               timeMs: state.lastPollMs,
               // The monitor that reported the verdict, or null if it comes from a local poll or the config.
@@ -231,10 +240,12 @@ export function cacheDetail(query: Query, source: CacheDetailSource, from = NOT_
       hasIpv4: monitored.hasIpv4,
       hasIpv6: monitored.hasIpv6,
       ...measured,
+      health: withShortError(measured.health),
+      stat: withShortError(measured.stat),
       capacityKbps: measured.capacityKbps || values.capacityKbps,
       polledBy: from.polledBy,
       pollerError: from.pollerError,
-      pollerVerdicts: from.details?.verdicts ?? [],
+      pollerVerdicts: from.details?.verdicts.map(explained) ?? [],
       thresholds: [...monitored.computedThresholds, ...monitored.rawThresholds],
       peers: peerVerdicts(source.peers ?? [], state),
       protection: monitored.protection ?? null,
@@ -290,6 +301,7 @@ export const peerVerdicts = (
       ipv4Available: opinion?.ipv4Available ?? null,
       ipv6Available: opinion?.ipv6Available ?? null,
       reason: error ?? statusText(opinion),
+      cause: error === null ? explain(opinion?.cause) : { summary: shortError(error) },
     };
   });
 

@@ -1,5 +1,6 @@
+import type { Incident, IncidentsDocument } from '../../api/web-ui-routes.ts';
 import type { CdnHistory } from '../../history/cdn-history.ts';
-import type { Change } from '../../history/change.ts';
+import { type Change, withCause } from '../../history/change.ts';
 import {
   type ChangeFilter,
   findChanges,
@@ -47,7 +48,7 @@ export const latestIncidents = (history: History): string =>
       history.log.omittedOf(id),
     ),
     ...coverageOf(history),
-  });
+  } satisfies IncidentsDocument);
 
 /** `/api/changes`: the individual changes that pass the filter of the query, newest first. */
 export const changesReply = (query: Query, history: History): Reply =>
@@ -67,7 +68,10 @@ function listReply(
   query: Query,
   history: History,
   name: string,
-  list: (changes: readonly Change[], query: ListQuery) => { count: number; items: readonly unknown[] },
+  list: (
+    changes: readonly Change[],
+    query: ListQuery,
+  ) => { count: number; items: readonly (Change | Incident)[] },
 ): Reply {
   const parsed = readQuery(query);
   if (typeof parsed === 'string') return textError(400, parsed);
@@ -80,7 +84,7 @@ function listReply(
     }
     const { count, items } = list(changes, asked);
     yield `{"count":${count},"${name}":`;
-    yield* coalesced(arrayParts(items, (item) => item));
+    yield* coalesced(arrayParts(items, (item) => ('first' in item ? item : withCause(item))));
     yield `,${JSON.stringify(coverageOf(history)).slice(1)}`;
   }
   return json({ pieces: pieces(parsed) });

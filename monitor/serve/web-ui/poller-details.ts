@@ -5,7 +5,8 @@ import type { Limit } from '../../api/shared-schemas.ts';
 import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import type { Poller } from '../../fleet/values/values-format.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
-import { localStatusText } from '../cache-statuses.ts';
+import { explain } from '../../health/explain.ts';
+import { localCause, localStatusText } from '../cache-statuses.ts';
 import { shownValues, substituteOf } from '../cache-values.ts';
 import { marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
@@ -29,6 +30,7 @@ export function ownDetails(served: Served, state: CacheState, self: Poller): Pol
     ipv4Available: verdict?.ipv4Available ?? null,
     ipv6Available: verdict?.ipv6Available ?? null,
     reason: localStatusText(state) || 'no verdict',
+    cause: verdict === null ? undefined : explain(localCause(state)),
   };
   return {
     poller: self,

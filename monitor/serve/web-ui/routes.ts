@@ -1,7 +1,6 @@
 import { cacheName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { type CacheState, upFromOf } from '../../health/cache-state.ts';
-import { statusText } from '../../health/status-text.ts';
 import { isFamilyDown } from '../../peers/lost-family.ts';
 import { CACHE_FILTERS, hasFilter } from '../cache-filter.ts';
 import { shownValues } from '../cache-values.ts';
@@ -63,9 +62,9 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       return FAMILIES.find((family) => isFamilyDown(cache, family, protocol)) ?? null;
     },
     isUnconfirmed: ({ monitored: { name } }) => served.groups?.isUnknown(name) ?? false,
-    peerReasonOf: ({ monitored: { name } }) => {
+    peerCauseOf: ({ monitored: { name } }) => {
       const verdict = combined.get(name)?.verdict;
-      return verdict?.cause.kind === 'overruled' ? statusText(verdict) : null;
+      return verdict?.cause.kind === 'overruled' ? verdict.cause : null;
     },
   });
   /** Avoids a search through all caches. OFFLINE ones have no state to look up. */

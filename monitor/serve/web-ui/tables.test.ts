@@ -5,7 +5,6 @@ import { cacheTableFields } from '../../api/cache-routes.ts';
 import { ownValues } from '../../fleet/values/cache-values.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
-import { RecentPolls } from '../../stats/recent-polls.ts';
 import {
   cacheServer,
   networkInterface,
@@ -20,7 +19,7 @@ import {
 import type { Reply } from '../http/reply.ts';
 import { parseQuery } from '../http/url.ts';
 import { NO_MARKS } from '../protection-marks.ts';
-import { cacheDetail, cacheHistory, cacheTable } from './caches.ts';
+import { cacheDetail, cacheTable } from './caches.ts';
 import { type ServiceTableSource, serviceTableParts } from './delivery-services.ts';
 import { type CountedCaches, countCaches, type OverviewSource, overviewText } from './overview.ts';
 
@@ -107,6 +106,8 @@ describe('the table of caches', () => {
       downFamily: null,
       isUnconfirmed: false,
       peerReason: null,
+      cause: null,
+      peerCause: null,
       familyFailure: null,
       limitKbps: null,
     });
@@ -162,6 +163,7 @@ describe('the detail of a cache', () => {
       poller: 'health',
       timeMs: T + 2000,
       from: null,
+      cause: { summary: 'available' },
       receivedMs: null,
     });
     assert.equal(detail.isPolledHere, true);
@@ -249,22 +251,6 @@ describe('the detail of a cache', () => {
       assert.equal(reply.status, status);
       assert.match(String(reply.body), text);
     });
-});
-
-describe('the history of a cache', () => {
-  it('has the latest polls of that cache, oldest first', () => {
-    const recent = new RecentPolls();
-    const poll = { isAvailable: true, isAnswered: true, loadAverage: 0.25, kbpsOut: 8000, durationMs: 5 };
-    recent.record(cacheName('edge-1'), { ...poll, timeMs: T });
-    recent.record(cacheName('edge-2'), { ...poll, timeMs: T + 1 });
-    const { cache, polls, polledBy } = read(cacheHistory(parseQuery('cache=edge-1'), recent));
-    assert.deepEqual([cache, polls, polledBy], ['edge-1', [{ ...poll, timeMs: T }], null]);
-    assert.deepEqual(read(cacheHistory(parseQuery('cache=nobody'), recent)).polls, []);
-  });
-
-  it('is refused without a name', () => {
-    assert.equal(cacheHistory(parseQuery(''), new RecentPolls()).status, 400);
-  });
 });
 
 describe('the table of delivery services', () => {

@@ -3,7 +3,6 @@
 import { element } from './dom.ts';
 import { ago, bitRate, interval } from './format.ts';
 import { protectionList } from './protection.ts';
-import { causeFirst } from './reasons.ts';
 import type { CacheDetail, PollerDetail } from './types.ts';
 
 export const pair = (name: string, value: string) =>
@@ -46,9 +45,9 @@ export const drawConfiguration = (detail: CacheDetail, poller: string) =>
   );
 
 export function drawLastPolls(detail: CacheDetail, nowMs: number) {
-  const text = ({ lastMs, error, spanMs, goodDurationMs }: PollerDetail) => {
+  const text = ({ lastMs, error, shortError, spanMs, goodDurationMs }: PollerDetail) => {
     if (lastMs === null) return hasPoller(detail) || detail.pollerError == null ? 'none' : 'unknown';
-    const result = error === null ? `answered in ${interval(goodDurationMs)}` : causeFirst(error);
+    const result = error === null ? `answered in ${interval(goodDurationMs)}` : (shortError ?? error);
     return `${result}, ${ago(lastMs, nowMs)}${spanMs === 0 ? '' : ` · every ${interval(spanMs)}`}`;
   };
   return element(

@@ -1,44 +1,55 @@
 /** Reads the rows of `/api/caches`, for the web UI and for `status`. */
 
+import { causeIn } from './reasons.ts';
 import type { Cache, CacheRow, CacheTableDocument, Condition } from './types.ts';
 
-/** Fills the columns that an earlier release lacks. */
-const EMPTY_ROW: CacheRow = {
-  name: '',
-  cachegroup: 0,
-  state: 'unknown',
-  type: '',
-  status: '',
-  own: null,
-  isUnconfirmed: false,
-  upFrom: null,
-  keptBy: null,
-  heldFor: null,
-  errorShare: null,
-  typicalErrorShare: null,
-  sinceMs: null,
-  isLonger: false,
-  ipv4: null,
-  ipv6: null,
-  loadAverage: null,
-  kbps: null,
-  capacityKbps: 0,
-  limitKbps: null,
-  connections: null,
-  healthMs: 0,
-  lastPollMs: null,
-  reason: '',
-  peerReason: null,
-  downFamily: null,
-  familyFailure: null,
-};
+/** An earlier release lacks some columns. */
+const cell = <T>(cells: readonly unknown[], at: number | undefined, fallback: T): T =>
+  at === undefined ? fallback : ((cells[at] as T) ?? fallback);
 
-export function readRows({ fields, rows }: CacheTableDocument): CacheRow[] {
-  const columns = Object.keys(EMPTY_ROW).map((field) => ({ field, at: fields.indexOf(field) }));
+/** A literal is several times faster than a loop over the columns. */
+const rowOf = (cells: readonly unknown[], at: { [Field in keyof CacheRow]?: number }): CacheRow => ({
+  name: cell(cells, at.name, ''),
+  cachegroup: cell(cells, at.cachegroup, 0),
+  state: cell(cells, at.state, 'unknown'),
+  type: cell(cells, at.type, ''),
+  status: cell(cells, at.status, ''),
+  own: cell(cells, at.own, null),
+  isUnconfirmed: cell(cells, at.isUnconfirmed, false),
+  upFrom: cell(cells, at.upFrom, null),
+  keptBy: cell(cells, at.keptBy, null),
+  heldFor: cell(cells, at.heldFor, null),
+  errorShare: cell(cells, at.errorShare, null),
+  typicalErrorShare: cell(cells, at.typicalErrorShare, null),
+  sinceMs: cell(cells, at.sinceMs, null),
+  isLonger: cell(cells, at.isLonger, false),
+  ipv4: cell(cells, at.ipv4, null),
+  ipv6: cell(cells, at.ipv6, null),
+  loadAverage: cell(cells, at.loadAverage, null),
+  kbps: cell(cells, at.kbps, null),
+  capacityKbps: cell(cells, at.capacityKbps, 0),
+  limitKbps: cell(cells, at.limitKbps, null),
+  connections: cell(cells, at.connections, null),
+  healthMs: cell(cells, at.healthMs, 0),
+  lastPollMs: cell(cells, at.lastPollMs, null),
+  reason: cell(cells, at.reason, ''),
+  peerReason: cell(cells, at.peerReason, null),
+  downFamily: cell(cells, at.downFamily, null),
+  familyFailure: cell(cells, at.familyFailure, null),
+  cause: cell(cells, at.cause, null),
+  peerCause: cell(cells, at.peerCause, null),
+});
+
+/** @param explain finds the cause in a status text of an earlier release */
+export function readRows(
+  { fields, rows }: CacheTableDocument,
+  explain = (reason: string) => causeIn({ reason }),
+): CacheRow[] {
+  const at = Object.fromEntries(fields.map((field, index) => [field, index]));
   return rows.map((cells) => {
-    const row: Record<string, unknown> & CacheRow = { ...EMPTY_ROW };
-    for (const { field, at } of columns) row[field] = cells[at] ?? row[field];
-    return row;
+    const row = rowOf(cells, at);
+    if ('cause' in at) return row;
+    return { ...row, cause: explain(row.reason), peerCause: row.peerReason ? explain(row.peerReason) : null };
   });
 }
 
@@ -48,24 +59,28 @@ export function conditionOf(state: string, status: string): Condition {
   return state === 'down' ? 'down' : 'waiting';
 }
 
-/** @param isDisputed true if the table lists the cache as disputed */
-export function cacheOf(row: CacheRow, cachegroup = '', isDisputed = false): Cache {
-  const { name, state, status, own, keptBy } = row;
+/**
+ * Writes a row into a cache, and returns that cache.
+ * @param isDisputed true if the table lists the cache as disputed
+ */
+export function applyRow(cache: Cache, row: CacheRow, cachegroup = '', isDisputed = false): Cache {
+  const { state, status, own, keptBy } = row;
   const condition = conditionOf(state, status);
   const isOverruled = keptBy === null && own !== null && own !== (condition === 'available');
-  return {
-    ...row,
+  return Object.assign(cache, row as Omit<CacheRow, 'cachegroup'>, {
     cachegroup,
     condition,
     isDisputed: isDisputed || isOverruled,
     isUnconfirmed: row.isUnconfirmed && status === 'REPORTED' && condition !== 'waiting',
     upFrom: condition === 'available' ? row.upFrom : null,
-    searched: name.toLowerCase(),
-    changedMs: 0,
-  };
+  });
 }
 
 export const newCache = (name: string): Cache => ({
-  ...cacheOf({ ...EMPTY_ROW, name }),
+  ...rowOf([], {}),
+  name,
+  cachegroup: '',
+  isDisputed: false,
+  changedMs: 0,
   condition: 'waiting',
 });

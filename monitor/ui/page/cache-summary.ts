@@ -10,6 +10,7 @@ import { useOfCache } from './capacity.ts';
 import { element } from './dom.ts';
 import { bitRate, count, decimal, duration, moment, percent } from './format.ts';
 import { errorPercent, protectionNotes } from './protection.ts';
+import { causeIn } from './reasons.ts';
 import { silenceLinks } from './silence.ts';
 import type { Cache, CacheDetail } from './types.ts';
 
@@ -33,6 +34,7 @@ export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
     own: own?.isAvailable ?? null,
     isDisputed: own !== null && own.isAvailable !== isAvailable,
     reason: own?.reason ?? '',
+    cause: own && causeIn(own),
   };
 }
 

@@ -3,13 +3,13 @@
  * that is updated in place, so that 5,000 caches cost only a few milliseconds.
  */
 
-import { cacheOf, readRows } from './cache-rows.ts';
+import { applyRow, conditionOf, newCache, readRows } from './cache-rows.ts';
 import { reasonOf } from './cache-texts.ts';
 import { useOfCache } from './capacity.ts';
 import { wordsIn } from './format.ts';
 import { NameSet } from './names.ts';
 import { isOutlier } from './protection.ts';
-import { causeFirst } from './reasons.ts';
+import { causeText } from './reasons.ts';
 import { ageRank, sortedBy } from './sorting.ts';
 import type {
   Cache,
@@ -45,12 +45,11 @@ export class CacheTable {
     const caches = new Map<string, Cache>();
     let hasNewNames = rows.length !== before.size;
     for (const row of readRows(document)) {
-      const cache = cacheOf(row, cachegroups[row.cachegroup], disputes.has(row.name));
-      cache.searched = searchedText(cache);
       const known = before.get(row.name);
       if (known === undefined) hasNewNames = true;
-      else cache.changedMs = known.condition === cache.condition ? known.changedMs : nowMs;
-      caches.set(row.name, known === undefined ? cache : Object.assign(known, cache));
+      else if (known.condition !== conditionOf(row.state, row.status)) known.changedMs = nowMs;
+      const cache = known ?? newCache(row.name);
+      caches.set(row.name, applyRow(cache, row, cachegroups[row.cachegroup], disputes.has(row.name)));
     }
     this.#caches = caches;
     if (hasNewNames) this.names.caches = new NameSet(caches.keys());
@@ -61,9 +60,9 @@ export class CacheTable {
 
 /** A search finds the words on the screen as well as those in the logs. */
 function searchedText(cache: Cache) {
-  const { name, cachegroup, type, status, reason, isDisputed, upFrom } = cache;
+  const { name, cachegroup, type, status, reason, cause, isDisputed, upFrom } = cache;
   const marks = [isDisputed && 'disputed', upFrom !== null && 'path lost', isOutlier(cache) && '5xx'];
-  const words = [name, cachegroup, type, status, reason, causeFirst(reason), ...marks];
+  const words = [name, cachegroup, type, status, reason, cause && causeText(cause), ...marks];
   return words.filter(Boolean).join(' ').toLowerCase();
 }
 
@@ -103,7 +102,8 @@ export function pick(
   pollerOf: (cachegroup: string) => string = () => '',
   index: CacheIndex = new CacheIndex(),
 ): Cache[] {
-  const searches = wordsIn(filter.text).map((word) => searchFor(word, caches, index));
+  const texts = new Map(filter.text ? caches.map((cache) => [cache, searchedText(cache)]) : []);
+  const searches = wordsIn(filter.text).map((word) => searchFor(word, texts, index));
   const ofService = filter.ds ? index.ofService(filter.ds) : null;
   const passing = caches.filter(
     (cache) =>
@@ -120,11 +120,11 @@ export function pick(
  * A partial delivery service name only counts if the word matches nothing else. Otherwise a search for
  * `london` would find every cache that serves `london-news`.
  */
-function searchFor(word: string, caches: readonly Cache[], index: CacheIndex): (cache: Cache) => boolean {
+function searchFor(word: string, texts: ReadonlyMap<Cache, string>, index: CacheIndex) {
   const known = index.matching(word);
-  const hasWord = ({ searched }: Cache) => searched.includes(word);
-  const names = known.size > 0 || caches.some(hasWord) ? known : index.ofServicesLike(word);
-  return (cache) => hasWord(cache) || names.has(cache.name);
+  const hasWord = (cache: Cache) => texts.get(cache)?.includes(word);
+  const names = known.size > 0 || [...texts.keys()].some(hasWord) ? known : index.ofServicesLike(word);
+  return (cache: Cache) => hasWord(cache) || names.has(cache.name);
 }
 
 export const sinceOf = ({ sinceMs, isLonger }: Cache) =>

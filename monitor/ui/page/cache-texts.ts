@@ -1,16 +1,15 @@
 /** The state of a cache and its cause in words, for the table and the details. */
 
 import { outlierText } from './protection.ts';
-import { causeFirst } from './reasons.ts';
+import { causeText, reachedBy } from './reasons.ts';
 import type { Cache, Condition } from './types.ts';
 
 /** Returns the cause of a cache's state, followed by who saw it and who disagrees. */
 export function reasonOf(cache: Cache) {
   const text = findingsOf(cache);
-  return cache.isUnconfirmed && !text.includes(LAST_KNOWN) ? `${LAST_KNOWN}: ${text}` : text;
+  const saysSo = cache.cause?.isLastState && cache.familyFailure === null;
+  return cache.isUnconfirmed && !saysSo ? `last known state: ${text}` : text;
 }
-
-const LAST_KNOWN = 'last known state';
 
 export const unconfirmedNote = ({ isUnconfirmed }: Cache) =>
   isUnconfirmed
@@ -29,21 +28,21 @@ const WITHOUT_REASON: Record<Exclude<Condition, 'out'>, string> = {
   down: 'reported down by another monitor',
 };
 
-function pollText({ condition, status, reason, downFamily, familyFailure, keptBy }: Cache) {
+function pollText({ condition, status, reason, cause, downFamily, familyFailure, keptBy, upFrom }: Cache) {
   if (reason === '') return condition === 'out' ? `set to ${status}` : WITHOUT_REASON[condition];
-  if (downFamily === null || keptBy !== null) return causeFirst(reason);
+  const text = cause && causeText(cause, { reachedLabel: upFrom === null ? '' : 'disputed: ' });
+  if (downFamily === null || keptBy !== null) return text ?? 'available';
   // Polls alternate between the IP families, so `reason` has the failure only half of the time.
   const [down, up] = downFamily === 'ipv4' ? ['IPv4', 'IPv6'] : ['IPv6', 'IPv4'];
-  const cause = causeFirst(familyFailure?.error ?? reason);
-  return `${cause === 'available' ? 'down' : cause} over ${down}; available over ${up}`;
+  const failure = familyFailure?.shortError ?? familyFailure?.error ?? (cause?.isProblem ? text : 'down');
+  return `${failure} over ${down}; available over ${up}`;
 }
 
-function withDispute({ condition, isDisputed, own, keptBy, upFrom, peerReason }: Cache, text: string) {
+function withDispute(cache: Cache, text: string) {
+  const { condition, isDisputed, own, keptBy, upFrom, cause, peerCause, familyFailure } = cache;
   if (!isDisputed || keptBy !== null) return text;
-  if (upFrom !== null)
-    return text.replace(/; (?=[^;]+ reaches it)|$/, (cut) => (cut ? '; disputed: ' : '; disputed'));
-  if (peerReason !== null && condition === 'down')
-    return `${causeFirst(peerReason)}; disputed: available here`;
+  if (upFrom !== null) return cause && reachedBy(cause) && !familyFailure ? text : `${text}; disputed`;
+  if (peerCause !== null && condition === 'down') return `${causeText(peerCause)}; disputed: available here`;
   const peers = own !== null && own !== (condition === 'available') ? 'peers see' : 'a peer sees';
   if (!(own ?? condition === 'available')) return `${text}; disputed: ${peers} it available`;
   return `disputed: ${peers} it down; ${text === 'available' ? 'available here' : `here ${text}`}`;

@@ -1,8 +1,8 @@
 /** Lists what each monitor and group says about one cache. */
 
 import { element } from './dom.ts';
-import { causeFirst, readReason } from './reasons.ts';
-import type { CacheDetail, MonitorGroups, Opinion, PeerStates } from './types.ts';
+import { causeIn, causeText } from './reasons.ts';
+import type { CacheDetail, MonitorGroups, MonitorVerdict, Opinion, PeerStates } from './types.ts';
 
 export interface VerdictRow {
   readonly who: string;
@@ -25,23 +25,23 @@ export function listVerdicts(
   document: MonitorGroups | null,
 ): VerdictRow[] {
   const { name, isAvailable, own, keptBy } = detail;
-  const { sightings } = readReason(own?.reason ?? '');
+  const sightings = own?.cause?.sightings ?? [];
   // A verdict that combines several sightings would contradict the rows that list them.
   const combined = sightings.length > 0 ? 'combines the polls below' : null;
   const rowOf = (who: string, opinion: Opinion | undefined, reason = ''): VerdictRow => ({
     who,
     isAvailable: opinion?.value ?? null,
-    remark: opinion?.value ? (combined ?? familiesOf(opinion)) : (opinion && combined) || causeFirst(reason),
+    remark: opinion?.value ? (combined ?? familiesOf(opinion)) : (opinion && combined) || reason,
   });
   const rows = new Map<string, VerdictRow>();
   const add = (row: VerdictRow) => rows.set(row.who, row);
   add({ who: 'Reported to routers', isAvailable, remark: keptBy === null ? '' : 'kept' });
   const self = own?.from == null ? 'This monitor' : `This monitor, as reported by ${own.from}`;
-  add(rowOf(self, own === null ? undefined : { ...own, value: own.isAvailable }, own?.reason));
+  add(rowOf(self, own ? opinionIn(own) : undefined, textOf(own)));
   for (const [peer, opinion] of opinionsOn(name, reports.peers)) {
     const known = detail.peers?.find((each) => each.name === peer);
     // The last response of a lost peer is out of date.
-    add(rowOf(`peer ${peer}`, known?.isAvailable === null ? undefined : opinion, known?.reason));
+    add(rowOf(`peer ${peer}`, known?.isAvailable === null ? undefined : opinion, textOf(known)));
   }
   const groups = new Map(document?.groups.map((group) => [group.name, group]));
   const label = (group: string) => `${groups.get(group)?.site ? 'site' : 'group'} ${group}`;
@@ -51,16 +51,9 @@ export function listVerdicts(
     if (!reachable) add(rowOf(label(group), undefined, 'its monitors are unreachable'));
     else add(rowOf(label(group), opinion, isPoller || opinion ? '' : 'does not poll it'));
   }
-  for (const { name: monitor, isAvailable: value, reason, ...families } of detail.pollerVerdicts ?? []) {
-    if (rows.has(`peer ${monitor}`) || sightings.length > 0) continue;
-    const [ipv4Available, ipv6Available] = [families.ipv4Available ?? false, families.ipv6Available ?? false];
-    add(
-      rowOf(
-        `monitor ${monitor}`,
-        value === null ? undefined : { value, ipv4Available, ipv6Available },
-        reason,
-      ),
-    );
+  for (const verdict of detail.pollerVerdicts ?? []) {
+    if (rows.has(`peer ${verdict.name}`) || sightings.length > 0) continue;
+    add(rowOf(`monitor ${verdict.name}`, opinionIn(verdict), textOf(verdict)));
   }
   for (const { by, problem } of sightings) {
     const isMonitor = document?.groups.some(({ members }) => members.some((member) => member.name === by));
@@ -70,6 +63,13 @@ export function listVerdicts(
   }
   return [...rows.values()];
 }
+
+type Verdict = Omit<MonitorVerdict, 'name'>;
+
+const textOf = (verdict?: Verdict | null) => (verdict ? causeText(causeIn(verdict)) : '');
+
+const opinionIn = ({ isAvailable: value, ipv4Available, ipv6Available }: Verdict) =>
+  value === null ? undefined : { value, ipv4Available: !!ipv4Available, ipv6Available: !!ipv6Available };
 
 /** Sorted by name. Every object inherits members such as `constructor`, and a cache may have that name. */
 const opinionsOn = (cache: string, { peers }: PeerStates) =>

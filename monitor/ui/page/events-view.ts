@@ -16,7 +16,7 @@ import {
   rangeOf,
   rangeQuery,
 } from './time-filter.ts';
-import type { Change, Incident, MonitorEvent, PageState } from './types.ts';
+import type { Change, Incident, IncidentsDocument, MonitorEvent, PageState } from './types.ts';
 
 export const noEventFilters = { only: '', event: '', eventCache: '', cachegroup: '', ...allTimes } as const;
 
@@ -52,14 +52,6 @@ function withEarlier(known: readonly TimedIncident[], fetched: readonly Incident
     incoming,
     true,
   ).slice(0, limit);
-}
-
-/** `/api/incidents`. Older monitors lack the last two. */
-interface IncidentsDocument {
-  readonly count: number;
-  readonly incidents: Incident[];
-  readonly historyFromMs?: number | null;
-  readonly historyGaps?: Gap[];
 }
 
 /** Unlike the query, this stays the same while a quick range moves with the clock. */

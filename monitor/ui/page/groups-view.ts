@@ -14,7 +14,6 @@ import {
   webUiUrl,
 } from './groups.ts';
 import { monitorNow } from './monitor-api.ts';
-import { causeFirst } from './reasons.ts';
 import { describeOtherSite, describeSite, otherSiteOf } from './sites.ts';
 import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from './types.ts';
 
@@ -199,6 +198,6 @@ function memberOf(member: GroupMember, { own, site }: MonitorGroup, hasLinks: bo
       { class: 'member-state' },
       `${self ? 'this monitor, ' : ''}${stateOf(member, own)}${lasting}`,
     ),
-    ...(error ? [element('span', { class: 'member-error' }, causeFirst(error))] : []),
+    ...(error ? [element('span', { class: 'member-error' }, member.shortError ?? error)] : []),
   );
 }

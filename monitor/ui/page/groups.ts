@@ -40,7 +40,7 @@ export function signOf(
 export function stateOf(member: GroupMember, own: boolean) {
   const sign = signOf(member, own);
   if (sign !== 'silent') return sign === 'live' ? 'live' : 'not polled yet';
-  if (member.error?.includes('its answer cannot be read')) return 'unreadable';
+  if (member.isUnreadable) return 'unreadable';
   // It responds, but not yet for long enough to get its share of the polls back.
   return member.error === null ? 'recovering' : lossOf([member]);
 }

@@ -1,7 +1,7 @@
 /** The words for an incident: what changed and why, then whom it affects. */
 
 import { count, listOf } from './format.ts';
-import { causeFirst } from './reasons.ts';
+import { causeIn, causeText } from './reasons.ts';
 import type { Change, ChangeKind, Incident, SubjectKind } from './types.ts';
 
 export const changeWords: Record<ChangeKind, { sign: string; word: string; condition: string }> = {
@@ -47,15 +47,12 @@ const dependsOnViewpoint = ({ subject, kind }: Change) =>
 
 /** Returns the reason without what the kind of change already says. */
 function causeOf(change: Change) {
-  const { subject, reason, seenBy } = change;
-  const cause = isCause(subject) ? reason : causeFirst(reason).replace(/(^|; )kept available: /, '$1');
-  const text = /^(?:available|(?:Peer|Distributed peer group) is reachable)$/.test(cause) ? '' : cause;
+  const { seenBy } = change;
+  const cause = causeText(causeIn(change), { keptLabel: '' });
+  const text = cause === 'available' ? '' : cause;
   if (seenBy === undefined || !dependsOnViewpoint(change)) return text;
   return [text.replace(/\bthis monitor\b/, () => seenBy), `seen by ${seenBy}`].filter(Boolean).join(', ');
 }
-
-/** Matches the reasons for a recovery. Any other status text is a failure that did not keep the cache down. */
-const GOOD_NEWS = /^(?!REPORTED - )|^REPORTED - (?:available(?!; \S+:)|no longer kept available; it passes)/;
 
 /** A monitor knows only whether its requests succeed, not whether the other side runs. */
 const linkWords: Partial<Record<SubjectKind, Partial<Record<ChangeKind, string>>>> = {
@@ -65,11 +62,11 @@ const linkWords: Partial<Record<SubjectKind, Partial<Record<ChangeKind, string>>
 };
 
 function sentence(change: Change, cause: string) {
-  const { subject, kind, reason } = change;
+  const { subject, kind } = change;
   const word = linkWords[subject]?.[kind] ?? changeWords[kind].word;
   if (cause === '') return word;
   if (cause.startsWith('seen by ')) return `${word}, ${cause}`;
-  if (subject === 'cache' && kind === 'up' && !GOOD_NEWS.test(reason)) return `up despite ${cause}`;
+  if (subject === 'cache' && kind === 'up' && change.cause?.isProblem) return `up despite ${cause}`;
   if (kind === 'up' && cause.startsWith('down for ')) return `${word} again, after being ${cause}`;
   return cause.startsWith(`${word} `) ? cause : `${word}: ${cause}`;
 }

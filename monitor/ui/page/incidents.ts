@@ -6,7 +6,7 @@
 import { element, placeInOrder, replaceChanged, setAttribute } from './dom.ts';
 import { count, dateAndTime, wordsIn } from './format.ts';
 import { asIncident, changeWords, incidentTexts, isCause } from './incident-texts.ts';
-import { eventStatus, readReason } from './reasons.ts';
+import { causeIn, causeText, reachedBy } from './reasons.ts';
 import type { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from './types.ts';
 
 export { asIncident };
@@ -137,11 +137,10 @@ const subjects: ReadonlyMap<string, SubjectKind> = new Map([
   ['DISTRIBUTED_PEER', 'group'],
 ]);
 
-function kindOf({ isAvailable, description }: MonitorEvent): ChangeKind {
+function kindOf({ isAvailable, cause }: MonitorEvent): ChangeKind {
   if (!isAvailable) return 'down';
-  const status = eventStatus(description);
-  if (status.includes(' - kept available: ')) return 'kept';
-  return readReason(status).sightings.some(({ problem }) => problem === null) ? 'path-lost' : 'up';
+  if (cause?.keptBecause) return 'kept';
+  return cause && reachedBy(cause) ? 'path-lost' : 'up';
 }
 
 /** Converts this monitor's own event log to changes and applies the filters. */
@@ -160,12 +159,13 @@ export function loggedChanges(
         name: event.name,
         cachegroup: subject === 'cache' ? cachegroupOf(event.name) : null,
         kind: kindOf(event),
-        reason: eventStatus(event.description),
+        reason: event.reason ?? event.description,
+        cause: event.cause,
         incident: `${event.time}-${event.index}`,
       };
     })
     .filter((change) => {
-      const searched = `${change.name} ${change.cachegroup ?? change.subject} ${change.kind} ${change.reason} ${readReason(change.reason).text}`;
+      const searched = `${change.name} ${change.cachegroup ?? change.subject} ${change.kind} ${change.reason} ${causeText(causeIn(change))}`;
       return (
         [change.name, ''].includes(eventCache.trim()) &&
         [change.cachegroup, ''].includes(cachegroup) &&

@@ -4,7 +4,7 @@ import { byId, element, followRowLinks, replaceChanged, setAttribute, setText } 
 import { count, dayAndTime, duration, moment, plural, shareText } from './format.ts';
 import { monitorNow, Reader } from './monitor-api.ts';
 import { initialState, writeState } from './page-state.ts';
-import { causeFirst } from './reasons.ts';
+import { causeIn, causeText } from './reasons.ts';
 import type { FailedCache, OutagesDocument, PageState } from './types.ts';
 
 /** The monitor sends this many of the worst in each order, so further rows would have gaps. */
@@ -62,7 +62,7 @@ export class OutagesView {
 
 function rowOf(cache: FailedCache, state: PageState) {
   const { name, cachegroup, outages, downMs, lastOutage } = cache;
-  const last = lastOutage && `${moment(lastOutage.timeMs, monitorNow())} · ${causeFirst(lastOutage.reason)}`;
+  const last = lastOutage && `${moment(lastOutage.timeMs, monitorNow())} · ${causeText(causeIn(lastOutage))}`;
   /** A phone has no column titles, so its cells have labels. */
   const label = (text: string) => element('span', { class: 'small-only' }, text);
   return element(

@@ -4,7 +4,6 @@
 
 import { dateAndTime, duration } from './format.ts';
 import { healthOf } from './groups.ts';
-import { causeFirst } from './reasons.ts';
 import type { MonitorGroup, MonitorGroups, OtherSite, Site } from './types.ts';
 
 /** The same as in the alert TrafficMonitorSiteCertificateExpiring. */
@@ -72,7 +71,7 @@ export function describeOtherSite({ site, failovers }: MonitorGroups, group: Mon
   // Each URL shows its own error.
   const isNewError = error !== null && !group.members.some((member) => member.error?.includes(error));
   const notes = [
-    isNewError && causeFirst(error),
+    isNewError && (other.shortError ?? error),
     isLost && !silent && 'Its cachegroups have not been taken over.',
     ...takeovers,
     isDifferent && 'It splits the CDN differently.',

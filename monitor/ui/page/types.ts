@@ -26,8 +26,6 @@ export interface Cache extends Omit<CacheRow, 'cachegroup'> {
   condition: Condition;
   /** Monitors or groups disagree about it. */
   isDisputed: boolean;
-  /** All text that the filter searches, in lower case. */
-  searched: string;
   /** The time at which the page last saw its condition change, or 0 if it has not. */
   changedMs: number;
 }

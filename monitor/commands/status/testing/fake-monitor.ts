@@ -23,13 +23,16 @@ export function fakeMonitor(
   rows: readonly Row[],
   more: Readonly<Record<string, object>> = {},
 ): RequestListener {
+  // Without any cause, it is an earlier release.
+  const hasCauses = rows.some((row) => 'cause' in row);
+  const fields = cacheTableFields.slice(0, hasCauses ? undefined : cacheTableFields.indexOf('cause'));
   const documents: Readonly<Record<string, object>> = {
     '/api/overview': { monitor: 'tm-1', cdn: 'my-cdn', nowMs: NOW_MS, closedBecause: null },
     '/api/monitor-groups': { mode: 'legacy', groups: [], handovers: [] },
     '/api/caches': {
-      fields: cacheTableFields,
+      fields,
       cachegroups: ['london', 'paris'],
-      rows: rows.map((row) => cacheTableFields.map((field) => ({ ...HEALTHY, ...row })[field] ?? null)),
+      rows: rows.map((row) => fields.map((field) => ({ ...HEALTHY, ...row })[field] ?? null)),
     },
   };
   return (request, response) => {
