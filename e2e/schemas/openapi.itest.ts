@@ -47,6 +47,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /\.(failingAgeMs|certificate.problem)$/,
   // Findings of such faults, and of full or trickling caches.
   /\.findings\.(overloadedOn|needs|hold.errors|isTooSlow|isOnlySlow|isDenied|isLastState)/,
+  // Causes of those faults, and of a peer that sends garbage.
+  /^Cause.isLastState|\.(peerCause|isUnreadable)$|^FamilyFailure.shortError/,
   // Faults that e2e/ui/on-call.itest.ts causes: all polls fail, and a monitor stops.
   /\.(failedPolls|unknownSeconds|isStopped)$/,
   // It appears half a minute after a site is lost.
@@ -56,8 +58,11 @@ const NOT_PROVOKED: readonly RegExp[] = [
 ];
 
 const PROTECTION = {
-  ...{ 'health.min.available.percent': 90, 'health.fall': 1, 'health.rise': 1 },
-  ...{ 'health.hold.max.ms': 300_000, 'health.errors.max.percent': 50 },
+  'health.min.available.percent': 90,
+  'health.fall': 1,
+  'health.rise': 1,
+  'health.hold.max.ms': 300_000,
+  'health.errors.max.percent': 50,
 };
 
 /**
@@ -67,7 +72,9 @@ const PROTECTION = {
 async function startMonitors(t: TestContext) {
   const cdn = await SimulatedCdn.start({
     world: {
-      ...{ edges: 12, cachegroups: 2, deliveryServices: 4 },
+      edges: 12,
+      cachegroups: 2,
+      deliveryServices: 4,
       intervals: { health: 500, stat: 500, peers: 500, trafficOps: 500 },
       profile: {
         connectionTimeoutMs: 30_000,
@@ -91,8 +98,12 @@ async function startMonitors(t: TestContext) {
   // Statistics have an ETag only while they are cached.
   legacy.write({ ops: { cdnName: cdn.world.cdn }, monitor: { ...common, stat_flush_interval_ms: 600_000 } });
   const monitors = [legacy, far.folder].map(({ port }, at) => ({
-    ...{ name: monitorName(`tm-0${at + 1}`), fqdn: '127.0.0.1', ip: '127.0.0.1', port },
-    ...{ cachegroup: cachegroupName('london'), status: 'ONLINE' },
+    name: monitorName(`tm-0${at + 1}`),
+    fqdn: '127.0.0.1',
+    ip: '127.0.0.1',
+    port,
+    cachegroup: cachegroupName('london'),
+    status: 'ONLINE',
   }));
   await cdn.relay({ monitors });
   fleet.list(sites);

@@ -1,5 +1,4 @@
 /** The web UI's routes about caches. */
-import type { cacheTableFields } from '../serve/web-ui/caches.ts';
 import { BUSY, json, query, queryList, type RouteDescription, required, textError } from './operation.ts';
 import {
   about,
@@ -12,13 +11,15 @@ import {
   object,
   oneOf,
   row,
-  type Schema,
   string,
+  type TypeOf,
+  type TypesOf,
   timeMs,
 } from './shapes.ts';
 import {
   availabilityFields,
   cacheValues,
+  cause,
   comparator,
   family,
   familyFailure,
@@ -29,7 +30,7 @@ import {
   since,
 } from './shared-schemas.ts';
 
-const STATES = ['available', 'down', 'unknown'];
+const STATES = ['available', 'down', 'unknown'] as const;
 
 const keptBy = nullable(oneOf(['cachegroup', 'cdn'], 'The minimum that keeps the cache available, if any.'));
 const holdReason = oneOf(['overload', 'errors']);
@@ -40,8 +41,8 @@ const errorShares = {
   ),
 };
 
-/** In the order of `cacheTableFields`. */
-const columns: Readonly<Record<(typeof cacheTableFields)[number], Schema>> = {
+/** Their positions are public: add new ones only at the end. */
+const columns = {
   name: string(),
   cachegroup: integer('An index into `cachegroups`.'),
   type: string(),
@@ -72,7 +73,11 @@ const columns: Readonly<Record<(typeof cacheTableFields)[number], Schema>> = {
       'The traffic at which a bandwidth threshold or `maxBandwidth` takes the cache down, if its interfaces keep their shares of the traffic.',
     ),
   ),
+  cause: nullable(cause, 'That of `reason`. Null if the cache is simply available.'),
+  peerCause: nullable(cause, 'That of `peerReason`.'),
 };
+
+export const cacheTableFields = Object.keys(columns) as readonly (keyof CacheRow)[];
 
 const cacheTable = object(
   {
@@ -121,6 +126,7 @@ const ownVerdict = object({
   ipv4Available: boolean(),
   ipv6Available: boolean(),
   reason: string(),
+  cause,
   poller: nullable(oneOf(['health', 'stat'], 'The local poll that gave the verdict, if one did.')),
   timeMs: nullable(timeMs('The last poll')),
   from: nullable(string('The monitor or group that reported the verdict, if another one did.')),
@@ -242,3 +248,13 @@ export const cacheRoutes: readonly RouteDescription[] = [
     unavailable: [BUSY],
   },
 ];
+
+export type CacheRow = TypesOf<typeof columns>;
+export type PollerSource = TypesOf<typeof poller>;
+export type CachePoint = TypeOf<typeof trend>['points'][number];
+export type CacheTableDocument = TypeOf<typeof cacheTable>;
+export type CacheIndexDocument = TypeOf<typeof cacheIndex>;
+export type CacheDetail = TypeOf<typeof cacheDetail>;
+export type CacheHistory = TypeOf<typeof cacheHistory>;
+export type Availability = TypeOf<typeof availability>;
+export type Protection = TypeOf<typeof protection>;

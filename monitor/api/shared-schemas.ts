@@ -1,22 +1,40 @@
 /** Schemas that several routes share. */
+import type { Explanation } from '../health/explanation.ts';
 import {
   about,
+  atMost,
   boolean,
   either,
   integer,
   list,
   named,
+  natural,
   nullable,
   number,
   object,
   oneOf,
-  row,
-  type Schema,
+  onlyOneOf,
+  type Shape,
   string,
+  type TypeOf,
   timeMs,
+  tuple,
 } from './shapes.ts';
 
-export const family = oneOf(['ipv4', 'ipv6']);
+/** Limits each list in the details of a cache. */
+export const MAX_ITEMS = 1000;
+
+/** The counters that caches report per delivery service, in storage order. */
+export const counters = [
+  'out_bytes',
+  'status_2xx',
+  'status_3xx',
+  'status_4xx',
+  'status_5xx',
+  'in_bytes',
+] as const;
+
+export const family = onlyOneOf(['ipv4', 'ipv6']);
 export const comparator = oneOf(
   ['=', '>', '<', '>=', '<='],
   'The healthy relation of the value to the limit.',
@@ -41,44 +59,70 @@ export const since = named(
 );
 
 /** A count, with only the first few items. */
-export const firstOf = (item: Schema, description: string): Schema =>
+export const firstOf = <T>(item: Shape<T>, description: string) =>
   about(object({ count: integer(), first: list(item, 'The first few.') }), description);
 
+/** It has a time instead of an age, so passing it on never prolongs it. */
 export const stay = named(
   'Stay',
-  row({
-    cachegroup: string('Empty for the minimum of the whole CDN.'),
-    percent: number(),
-    untilMs: timeMs('The end'),
-  }),
+  tuple([
+    { cachegroup: string('Empty for the minimum of the whole CDN.') },
+    { percent: number() },
+    { untilMs: timeMs('The end') },
+  ]),
   'A minimum of available caches that stays in force because it was missed repeatedly.',
 );
 
+export const cause: Shape<Explanation> = named(
+  'Cause',
+  object(
+    { summary: string('The finding first, and then who saw it. Its wording may change.') },
+    {
+      isProblem: boolean('True if a cache fails a check, even if it stays available.'),
+      sightings: atMost(
+        MAX_ITEMS,
+        list(object({ by: string('A group or monitor.'), problem: nullable(string('Null if healthy.')) })),
+      ),
+      keptBecause: string('Why a minimum keeps the cache available.'),
+      isLastState: boolean('True if `summary` ends in the last known state.'),
+    },
+  ),
+  'A status text as fields, so that clients need not parse it.',
+);
+
+export const shortError = string('`error` without the request that failed.');
+
 export const event = named(
   'Event',
-  object({
-    time: integer('Seconds since 1970.'),
-    index: integer('Counts up from the start of the monitor.'),
-    description: string(),
-    name: string('The cache, delivery service or peer.'),
-    hostname: string('The same as `name`.'),
-    type: string(
-      'The type of the cache, such as `EDGE`, or else `DELIVERYSERVICE`, `PEER` or `DISTRIBUTED_PEER`.',
-    ),
-    isAvailable: boolean(),
-    ipv4Available: boolean(),
-    ipv6Available: boolean(),
-  }),
+  object(
+    {
+      time: integer('Seconds since 1970.'),
+      index: integer('Counts up from the start of the monitor.'),
+      description: string(),
+      name: string('The cache, delivery service or peer.'),
+      hostname: string('The same as `name`.'),
+      type: string(
+        'The type of the cache, such as `EDGE`, or else `DELIVERYSERVICE`, `PEER` or `DISTRIBUTED_PEER`.',
+      ),
+      isAvailable: boolean(),
+      ipv4Available: boolean(),
+      ipv6Available: boolean(),
+    },
+    { reason: string('The status in `description`. Only in `/api/events`, like `cause`.'), cause },
+  ),
   'A change of availability, also of one IP family.',
 );
 
 export const familyFailure = named(
   'FamilyFailure',
-  object({
-    timeMs: timeMs('The first failed poll'),
-    isLonger: boolean('True if the failures may have begun earlier.'),
-    error: string(),
-  }),
+  object(
+    {
+      timeMs: timeMs('The first failed poll'),
+      isLonger: boolean('True if the failures may have begun earlier.'),
+      error: string(),
+    },
+    { shortError },
+  ),
   'Failing polls over one IP family.',
 );
 
@@ -92,13 +136,16 @@ export const cacheValues = {
 
 const pollerState = named(
   'PollerState',
-  object({
-    lastMs: nullable(timeMs('The end of the last poll')),
-    error: nullable(string('Null unless the last poll failed.')),
-    spanMs: number('The time between the last two polls.'),
-    goodDurationMs: number('The duration of the last successful poll.'),
-    goodPolls: integer('The number of successful polls.'),
-  }),
+  object(
+    {
+      lastMs: nullable(timeMs('The end of the last poll')),
+      error: nullable(string('Null unless the last poll failed.')),
+      spanMs: number('The time between the last two polls.'),
+      goodDurationMs: number('The duration of the last successful poll.'),
+      goodPolls: natural('The number of successful polls.'),
+    },
+    { shortError },
+  ),
   'The health polls or the statistics polls of one cache.',
 );
 
@@ -108,7 +155,7 @@ const limit = named(
     kind: oneOf(['threshold', 'maxBandwidth', 'errors']),
     name: string('By `kind`: the statistic, the interface, or `health.errors.max.percent`.'),
     comparator,
-    limit: either(number(), oneOf(['inf', '-inf'])),
+    limit: either(number(), onlyOneOf(['inf', '-inf'])),
     value: nullable(number('The last value, or null if there is none.')),
     margin: nullable(
       number('The distance to the limit, negative beyond it. Null without a value or a finite limit.'),
@@ -132,7 +179,10 @@ const networkInterface = named(
     kbps: nullable(number('Outgoing traffic. Null if unknown.')),
     speedKbps: nullable(number('Null if unknown.')),
     maxBandwidthKbps: nullable(number('The limit in Traffic Ops, or null if there is none.')),
-    addresses: list(object({ address: string(), isService: boolean('True for a service address.') })),
+    addresses: atMost(
+      MAX_ITEMS,
+      list(object({ address: string(), isService: boolean('True for a service address.') })),
+    ),
   }),
 );
 
@@ -142,21 +192,27 @@ export const measured = {
   health: pollerState,
   stat: pollerState,
   familyFailures: object({ ipv4: nullable(familyFailure), ipv6: nullable(familyFailure) }),
-  limits: list(limit),
-  interfaces: list(networkInterface),
+  limits: atMost(MAX_ITEMS, list(limit)),
+  interfaces: atMost(MAX_ITEMS, list(networkInterface)),
 };
 
 export const monitorVerdict = named(
   'MonitorVerdict',
-  object({
-    name: string('The monitor.'),
-    isAvailable: nullable(boolean()),
-    ipv4Available: nullable(boolean()),
-    ipv6Available: nullable(boolean()),
-    reason: string('The status of the cache, or the error if the monitor does not answer.'),
-  }),
+  object(
+    {
+      name: string('The monitor.'),
+      isAvailable: nullable(boolean()),
+      ipv4Available: nullable(boolean()),
+      ipv6Available: nullable(boolean()),
+      reason: string('The status of the cache, or the error if the monitor does not answer.'),
+    },
+    { cause },
+  ),
   "One monitor's verdict on a cache. The flags are null if it has none.",
 );
+
+/** The number of polls kept per cache. */
+export const RECENT_POLLS = 60;
 
 export const recentPolls = list(
   named(
@@ -170,9 +226,10 @@ export const recentPolls = list(
       durationMs: number('At most 16,383.'),
     }),
   ),
-  'The last 60 health polls, oldest first.',
+  `The last ${RECENT_POLLS} health polls, oldest first.`,
 );
 
+/** Stored histories have them in this order: add new ones only at the end. */
 export const cdnPointFields = {
   timeMs: timeMs('The time'),
   kbps: number('Outgoing traffic.'),
@@ -193,3 +250,12 @@ export const availabilityFields = {
   ),
   unknownMs: number('The time in which no running monitor had a verdict. It may have been down.'),
 };
+
+export type { Explanation };
+export type Since = TypeOf<typeof since>;
+export type Stay = TypeOf<typeof stay>;
+export type MonitorEvent = TypeOf<typeof event>;
+export type PollerDetail = TypeOf<typeof pollerState>;
+export type HistoryPoll = TypeOf<typeof recentPolls>[number];
+export type Limit = TypeOf<typeof limit>;
+export type MonitorVerdict = TypeOf<typeof monitorVerdict>;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, groupName } from '../../common/ids.ts';
-import { FLAGS, readReportRequest } from '../fleet/reports/report-format.ts';
+import { FLAGS } from '../api/observations-route.ts';
+import { readReportRequest } from '../fleet/reports/report-format.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
 import { statusText } from '../health/status-text.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../testing/configs.ts';

@@ -1,10 +1,12 @@
 import { cachegroupsWithoutBackup } from '../../common/assignment/without-backup.ts';
 import type { CacheName, GroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
+import type { GroupMember, MonitorGroup, MonitorGroups } from '../api/operations-routes.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { isPolledLocally } from '../health/cache-state.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
 import type { PeerContact } from '../peers/peer-states.ts';
+import { withShortError } from './failed-polls.ts';
 import { rfc3339 } from './http/json-text.ts';
 import type { Served } from './served.ts';
 
@@ -29,7 +31,7 @@ export function monitorGroups(
       refused === null
         ? null
         : { source: refused.source, reason: refused.reason, time: rfc3339(refused.timeMs) },
-  });
+  } satisfies Omit<MonitorGroups, 'groups' | 'caches'>);
   // An object would put numeric names first.
   const members = caches.map(
     (cache) =>
@@ -62,13 +64,14 @@ export function withContacts(
     since: known?.since ?? null,
     error: known?.error ?? null,
   });
-  const memberOf = (member: MemberView, own: boolean): MemberView & PeerContact => {
+  const memberOf = (member: MemberView, own: boolean): MemberView & GroupMember => {
     const known = own ? peering.states.get(member.name) : groups?.memberContact(member.name);
     const contact = member.self ? sinceStart : contactOf(known);
     const isStopped = contact.error !== null && starts.wasStopped(member.name, contact.since?.timeMs ?? 0);
-    return { ...member, ...contact, ...(isStopped && { isStopped }) };
+    const marks = { ...(isStopped && { isStopped }), ...(known?.isUnreadable && { isUnreadable: true }) };
+    return { ...member, ...withShortError(contact), ...marks };
   };
-  const groupOf = (group: GroupView): GroupView & PeerContact => ({
+  const groupOf = (group: GroupView): GroupView & MonitorGroup => ({
     ...group,
     // This monitor's group may be older than this process.
     ...(group.own
@@ -76,5 +79,6 @@ export function withContacts(
       : contactOf(groups?.states.get(group.name))),
     members: group.members.map((member) => memberOf(member, group.own)),
   });
-  return { ...view, groups: view.groups.map(groupOf) };
+  const site = view.site && { ...view.site, others: view.site.others.map(withShortError) };
+  return { ...view, groups: view.groups.map(groupOf), ...(site && { site }) };
 }

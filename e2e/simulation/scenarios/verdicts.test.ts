@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../../common/ids.ts';
-import { FLAGS } from '../../../monitor/fleet/reports/report-format.ts';
+import { FLAGS } from '../../../monitor/api/observations-route.ts';
 import { statusText } from '../../../monitor/health/status-text.ts';
 import { askAll } from '../router.ts';
 import {

@@ -1,15 +1,19 @@
 /** Collects what `status CACHE` shows. `--json` prints the report, so its members are public. */
+
+import { explained } from '../../health/parse-status-text.ts';
 import type { Availability } from '../../history/availability.ts';
+import { causeText } from '../../ui/page/reasons.ts';
 import type {
   CacheDetail,
+  CacheHistory,
   CacheTableDocument,
   Change,
   HistoryPoll,
   Limit,
   MonitorGroups,
   MonitorVerdict,
-} from '../../ui/types.ts';
-import { type CacheStatus, type FamilyFailures, readCaches } from './cache-rows.ts';
+} from '../../ui/page/types.ts';
+import { type CacheStatus, readCaches } from './cache-rows.ts';
 import { type MonitorStatus, readMonitor, readTable } from './cdn-report.ts';
 import { EXIT, StatusError } from './exit-codes.ts';
 import type { MonitorClient } from './monitor-client.ts';
@@ -18,6 +22,14 @@ import { suggest } from './suggestions.ts';
 const MAX_POLLS = 10;
 const MAX_CHANGES = 10;
 
+/** `cause` is `reason` in the words of the web UI. */
+type InWords<T> = Omit<T, 'cause'> & { readonly cause: string };
+
+const inWords = <T extends Pick<Change, 'reason' | 'cause'>>(record: T): InWords<T> => ({
+  ...record,
+  cause: causeText(explained(record).cause),
+});
+
 export interface CacheReport {
   readonly monitor: MonitorStatus;
   readonly cache: CacheStatus & Pick<CacheDetail, 'fqdn' | 'profile' | 'hasIpv4' | 'hasIpv6'>;
@@ -25,20 +37,19 @@ export interface CacheReport {
   readonly measuredBy: string | null;
   readonly limits: readonly Limit[];
   /** `from` is the monitor or group that has reported the verdict, or null if it is the monitor's own. */
-  readonly verdicts: readonly (MonitorVerdict & { readonly from: string | null })[];
+  readonly verdicts: readonly InWords<MonitorVerdict & { readonly from: string | null }>[];
   /** Newest first, like `changes`. */
   readonly polls: readonly HistoryPoll[];
-  readonly changes: readonly Pick<Change, 'timeMs' | 'kind' | 'reason'>[];
+  readonly changes: readonly InWords<Pick<Change, 'timeMs' | 'kind' | 'reason'>>[];
   /** Null if the monitor keeps none. */
   readonly availability: Readonly<Record<'day' | 'week', Availability>> | null;
   /** The parts of the report that are missing, and why. */
   readonly notes: readonly string[];
 }
 
-interface Detail extends CacheDetail {
-  /** Earlier releases lack it. */
-  readonly familyFailures?: FamilyFailures;
-}
+/** Earlier releases lack these members. */
+type Added = 'familyFailures' | 'limits' | 'peers' | 'polledBy' | 'pollerError' | 'pollerVerdicts';
+type Detail = Omit<CacheDetail, Added> & Partial<CacheDetail>;
 
 /** @throws {StatusError} if the monitor does not answer, or the cache does not exist */
 export async function readCacheReport(client: MonitorClient, given: string): Promise<CacheReport> {
@@ -49,12 +60,7 @@ export async function readCacheReport(client: MonitorClient, given: string): Pro
   const missing = (what: string) => (error: Error) => void notes.push(`no ${what}: ${error.message}`);
   const [detail, history, log] = await Promise.all([
     client.read<Detail>(`api/cache?name=${name}`, 'isPolledHere'),
-    client
-      .read<{ polls: HistoryPoll[]; availability?: CacheReport['availability'] }>(
-        `api/cache-history?cache=${name}`,
-        'polls',
-      )
-      .catch(missing('polls')),
+    client.read<CacheHistory>(`api/cache-history?cache=${name}`, 'polls').catch(missing('polls')),
     client
       .read<{ changes: Change[] }>(`api/changes?only=all&limit=${MAX_CHANGES}&cache=${name}`, 'changes')
       .catch(missing('changes')),
@@ -73,7 +79,8 @@ export async function readCacheReport(client: MonitorClient, given: string): Pro
     limits: detail.limits ?? detail.thresholds.map(withoutValue),
     verdicts: verdictsOf(monitor.name, detail),
     polls: measuredBy === null ? [] : (history?.polls.slice(-MAX_POLLS).reverse() ?? []),
-    changes: log?.changes.map(({ timeMs, kind, reason }) => ({ timeMs, kind, reason })) ?? [],
+    changes:
+      log?.changes.map(({ timeMs, kind, reason, cause }) => inWords({ timeMs, kind, reason, cause })) ?? [],
     availability: history?.availability ?? null,
     notes,
   };
@@ -134,18 +141,20 @@ function verdictsOf(name: string, { own, peers = [], pollerVerdicts = [] }: Deta
       ipv4Available: own?.ipv4Available ?? null,
       ipv6Available: own?.ipv6Available ?? null,
       reason: own?.reason ?? 'no verdict',
+      cause: own?.cause,
       from: own?.from ?? null,
     },
     ...[...pollerVerdicts, ...peers].map((other) => ({ ...other, from: null })),
   ];
-  return all.filter((one, index) => all.findIndex((other) => other.name === one.name) === index);
+  return all.filter((one, index) => all.findIndex((other) => other.name === one.name) === index).map(inWords);
 }
 
 const withoutValue = ({ stat, comparator, value }: CacheDetail['thresholds'][number]): Limit => ({
   kind: 'threshold',
   name: stat,
-  comparator: comparator as Limit['comparator'],
-  limit: value,
+  comparator,
+  // An infinite limit is null here, and its sign is unknown.
+  limit: value as number,
   value: null,
   margin: null,
   result: 'unknown',

@@ -1,9 +1,8 @@
 /** Writes the reports as lines for people. Scripts use `--json`, so the layout may change. */
 import type { Availability } from '../../history/availability.ts';
 import { shareText } from '../../ui/page/format.ts';
-import { causeFirst } from '../../ui/page/reasons.ts';
 import { routersTile } from '../../ui/page/routers.ts';
-import type { Limit } from '../../ui/types.ts';
+import type { Limit } from '../../ui/page/types.ts';
 import type { CacheReport } from './cache-report.ts';
 import { type CacheStatus, FLAGS } from './cache-rows.ts';
 import type { CdnReport, MonitorStatus } from './cdn-report.ts';
@@ -89,7 +88,7 @@ export function cacheLines(report: CacheReport): readonly string[] {
         upOrDown(one.isAvailable),
         upOrDown(one.ipv4Available, cache.hasIpv4),
         upOrDown(one.ipv6Available, cache.hasIpv6),
-        causeFirst(one.reason),
+        one.cause,
       ]),
     ),
     ...section(
@@ -100,13 +99,15 @@ export function cacheLines(report: CacheReport): readonly string[] {
         poll.isAnswered ? 'answered' : 'failed',
         upOrDown(poll.isAvailable),
         amount(poll.durationMs),
-        ...[poll.loadAverage, poll.kbpsOut].map((value) => (poll.isAnswered ? amount(value) : NONE)),
+        ...[poll.loadAverage, poll.kbpsOut].map((value) =>
+          poll.isAnswered && value !== null ? amount(value) : NONE,
+        ),
       ]),
     ),
     ...section(
       'Recent changes',
       ['TIME', 'CHANGE', 'REASON'],
-      changes.map(({ timeMs, kind, reason }) => [utc(timeMs), kind, causeFirst(reason)]),
+      changes.map(({ timeMs, kind, cause }) => [utc(timeMs), kind, cause]),
     ),
   ];
 }

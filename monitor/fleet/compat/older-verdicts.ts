@@ -1,10 +1,12 @@
 import type { GroupName } from '../../../common/ids.ts';
 import { groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { Cause, Findings } from '../../health/cause.ts';
+import type { Cause } from '../../health/cause.ts';
 import { HEALTHY } from '../../health/cause.ts';
+import type { SentFindings } from '../../health/explain.ts';
+import { receivedCause } from '../../health/explain.ts';
 import { isUpOver } from '../../health/family-events.ts';
-import { described, findingsOf } from '../../health/findings.ts';
+import { findingsOf } from '../../health/findings.ts';
 import { fetchErrorIn, isAdminDown, parseStatusText } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import type { Verdict } from '../../health/verdict.ts';
@@ -108,8 +110,8 @@ export const wantsEverything = ({ layout }: { readonly layout?: string | undefin
   layout === undefined;
 
 /** The reports of version 0.2.0 have only the status text. */
-export const causeInReport = (text: string, findings: Findings | undefined, wallMs: number): Cause =>
-  findings ? described(text, findings) : parseStatusText(text, wallMs);
+export const causeInReport = (text: string, findings: SentFindings | undefined, wallMs: number): Cause =>
+  findings ? receivedCause(text, findings) : parseStatusText(text, wallMs);
 
 const latestOf = (cache: ObservedCache, family: Family, monitor: Observer): Observation | undefined =>
   cache.addresses.find((one) => one.family === family)?.observations.find((one) => one.observer === monitor);

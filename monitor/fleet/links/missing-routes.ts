@@ -3,8 +3,6 @@ import { FORGET_MS } from '../verdicts/timing.ts';
 /** A monitor is asked again for a route after this long, because it may have been upgraded. It may log each request. */
 const PAUSE_MS = 15_000;
 
-export const OBSERVATIONS_ROUTE = '/api/observations';
-
 /** Remembers which routes the Go monitors and earlier releases lack. A monitor is named by its base URL. */
 export class MissingRoutes {
   readonly #now: () => number;

@@ -5,13 +5,13 @@ import { Deadline } from '../../../common/http/client.ts';
 import { cacheName, groupName, monitorName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
 import { until } from '../../../common/testing/waiting.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
 import { statusText } from '../../health/status-text.ts';
 import { sample } from '../../testing/configs.ts';
 import { verdictsOf } from '../../testing/group-verdicts.ts';
 import { linksOf } from '../../testing/links.ts';
 import { httpServer } from '../../testing/servers.ts';
-import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 import { type ReportRequest, readReportRequest } from '../reports/report-format.ts';
 import { GroupPeering } from './group-peering.ts';
 

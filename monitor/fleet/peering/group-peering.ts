@@ -3,6 +3,7 @@ import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import { type Log, LogThrottle } from '../../../common/log.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { monotonicNow } from '../../../common/time.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
 import { described } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
@@ -10,6 +11,7 @@ import { reasonOf } from '../../parse/unreadable.ts';
 import { NO_ANSWER, type PeerOpinion } from '../../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
+  isUnreadable,
   type PeerContact,
   PeerStates,
   type PolledPeer,
@@ -19,7 +21,6 @@ import { fetchFailure } from '../../poll/fetch-failure.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import { changeListeners, type OnNews } from '../links/change-listener.ts';
 import type { Links, Member } from '../links/links.ts';
-import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 import { isSiteUrl, siteOfGroup } from '../links/site-names.ts';
 import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
@@ -244,7 +245,8 @@ export class GroupPeering {
       this.#options.verdicts.run({ kind: 'starting', group });
     const record = getOrCreate(this.#members, member, (): MemberRecord => ({}));
     const hasChanged = (record.contact?.error === null) !== (error === null);
-    record.contact = { error, since: sinceAfter(record.contact?.since ?? null, hasChanged, endMs) };
+    const since = sinceAfter(record.contact?.since ?? null, hasChanged, endMs);
+    record.contact = { error, since, isUnreadable: isUnreadable(polled.outcome) };
     record.failure = 'isUnknownRoute' in outcome ? outcome : null;
     if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
     // One failed member does not make its group unreachable while there is another member to try. An

@@ -3,11 +3,11 @@ import { describe, it, type TestContext } from 'node:test';
 import type { AssignedGroup } from '../../../common/assignment/document.ts';
 import { groupName, monitorName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
 import { badStatus } from '../../poll/fetch-failure.ts';
 import { linksOf } from '../../testing/links.ts';
 import { onRequest, type RunningServer, tcpServer } from '../../testing/servers.ts';
 import type { Listen } from '../links/change-listener.ts';
-import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 import { GroupPoller, type GroupPollerOptions, type GroupResult } from './group-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
 

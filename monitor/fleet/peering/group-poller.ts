@@ -1,10 +1,10 @@
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
 import type { FetchOutcome } from '../../poll/exchange.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../links/change-listener.ts';
 import type { Link, Links, Member } from '../links/links.ts';
-import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 import { PeerConnection, type PeerPollOptions } from './peer-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
 import { parseQuery } from '../../serve/http/url.ts';
 import { createSiteRoutes } from '../../serve/routing/routes.ts';
 import type { Served } from '../../serve/served.ts';
-import { OBSERVATIONS_ROUTE } from '../links/missing-routes.ts';
 
 it('a report that has used up an iteration of the event loop makes the next one wait', async (t) => {
   let nowMs = 0;

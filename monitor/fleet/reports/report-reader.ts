@@ -2,6 +2,7 @@
 
 import { type CacheName, cacheName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { FLAGS } from '../../api/observations-route.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import type { NameHere } from '../../peers/other-snapshots.ts';
 import { causeInReport } from '../compat/older-verdicts.ts';
@@ -11,7 +12,7 @@ import type { Observed, ObserverNews } from '../verdicts/messages.ts';
 import { cannotMeasure, isAnswer, NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
 import { pathKey } from '../verdicts/observers.ts';
 import type { MonitorRow } from './report-format.ts';
-import { FLAGS, lacksIn, type ObservationRow, type Report } from './report-format.ts';
+import { lacksIn, type ObservationRow, type Report } from './report-format.ts';
 
 /** What the members of one group say of a cache. */
 export interface GroupFinding {

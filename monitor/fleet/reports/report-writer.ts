@@ -3,7 +3,9 @@
 import { cacheName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import { FLAGS } from '../../api/observations-route.ts';
 import { HEALTHY } from '../../health/cause.ts';
+import { sentFindings } from '../../health/explain.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
 import type { Verdict } from '../../health/verdict.ts';
@@ -16,7 +18,6 @@ import { hasAnswerSince } from '../verdicts/observers.ts';
 import { FORGET_MS, roundMs } from '../verdicts/timing.ts';
 import {
   type CacheRow,
-  FLAGS,
   flagsOf,
   type MonitorRow,
   type ObservationRow,
@@ -250,5 +251,5 @@ function outlastsPoller({ result, verdict }: Observation): boolean {
 function verdictRow(verdict: Verdict): VerdictRow {
   const { isAvailable, ipv4Available, ipv6Available, cause } = verdict;
   const row = [isAvailable, ipv4Available, ipv6Available, statusText(verdict)] as const;
-  return cause === HEALTHY ? row : [...row, findingsOf(cause)];
+  return cause === HEALTHY ? row : [...row, sentFindings(cause)];
 }

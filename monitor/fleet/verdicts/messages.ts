@@ -2,6 +2,7 @@
 
 import type { CacheName, GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
@@ -9,7 +10,6 @@ import type { Response } from '../../pipeline/poll-review.ts';
 import type { Address, CachePolling, ObservedCache } from './address.ts';
 import type { Observation, Observer, Path } from './observation.ts';
 import type { WantedOpinion } from './opinion-queue.ts';
-import type { OpinionRequest } from './opinion-requests.ts';
 import type { PollEnd } from './own-network.ts';
 import type { ProbeTarget, VerdictsConfig } from './verdicts-config.ts';
 

@@ -1,6 +1,7 @@
 import type { GroupName } from '../../../common/ids.ts';
 import { cacheName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import type { OpinionRequest } from '../../api/observations-route.ts';
+import { MAX_OPINION_REQUESTS } from '../../api/observations-route.ts';
 import type { Address } from './address.ts';
 import { type Deputies, silentSinceMs } from './deputies.ts';
 import { NEVER } from './observation.ts';
@@ -8,12 +9,6 @@ import { interleaved, type WantedOpinion } from './opinion-queue.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { Records } from './records.ts';
 import { HOP_MS, REQUEST_MS, TICK_MS, twoReportsMs } from './timing.ts';
-
-/** More would not fit into the request line that proxies allow. */
-export const MAX_OPINION_REQUESTS = 100;
-
-/** Asks a monitor to poll a cache, unless it has since the doubt began, and then every interval for a while. */
-export type OpinionRequest = readonly [cache: string, family: Family, ageMs: number, lifetimeMs: number];
 
 type Known = Records & { readonly network: OwnNetwork; readonly deputies: Deputies };
 

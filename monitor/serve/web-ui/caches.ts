@@ -2,12 +2,25 @@ import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { NetworkInterface } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import {
+  type CacheDetail,
+  type CacheHistory,
+  type CacheIndexDocument,
+  type CacheRow,
+  type CacheTableDocument,
+  cacheTableFields,
+  type PollerSource,
+} from '../../api/cache-routes.ts';
+import type { Limit, MonitorVerdict } from '../../api/shared-schemas.ts';
 import type { CacheValues } from '../../fleet/values/cache-values.ts';
 import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
+import { type Cause, HEALTHY } from '../../health/cause.ts';
+import { explain } from '../../health/explain.ts';
 import type { PollerState } from '../../health/local-polls.ts';
+import { explained, shortError } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { CdnHistory } from '../../history/cdn-history.ts';
@@ -18,48 +31,17 @@ import { cacheFilter, tableState } from '../cache-filter.ts';
 import {
   currentVitals,
   interfaceStatus,
+  localCause,
   localStatusText,
-  shownStatusText,
   soleInterfaceKbps,
 } from '../cache-statuses.ts';
+import { withShortError } from '../failed-polls.ts';
 import { type ResponseBody, responseBody } from '../http/cached-response.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { upFromOf } from '../lost-paths.ts';
 import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
-import type { Limit } from './limits.ts';
-
-/** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */
-export const cacheTableFields = [
-  'name',
-  'cachegroup',
-  'type',
-  'status',
-  'state',
-  'own',
-  'sinceMs',
-  'isLonger',
-  'ipv4',
-  'ipv6',
-  'loadAverage',
-  'kbps',
-  'capacityKbps',
-  'connections',
-  'healthMs',
-  'lastPollMs',
-  'reason',
-  'upFrom',
-  'keptBy',
-  'heldFor',
-  'errorShare',
-  'typicalErrorShare',
-  'downFamily',
-  'isUnconfirmed',
-  'peerReason',
-  'familyFailure',
-  'limitKbps',
-] as const;
 
 export interface CacheTableSource {
   readonly caches: readonly CacheState[];
@@ -75,8 +57,8 @@ export interface CacheTableSource {
   readonly downFamilyOf?: (state: CacheState) => Family | null;
   /** Returns true if the verdict is only the last known state, which no monitor can confirm now. */
   readonly isUnconfirmed?: (state: CacheState) => boolean;
-  /** Returns the reason that routers get if a peer takes the cache down, and otherwise null. */
-  readonly peerReasonOf?: (state: CacheState) => string | null;
+  /** Returns the cause that routers get if a peer takes the cache down, and otherwise null. */
+  readonly peerCauseOf?: (state: CacheState) => Cause | null;
 }
 
 export interface CacheDetailSource extends CacheTableSource {
@@ -85,12 +67,7 @@ export interface CacheDetailSource extends CacheTableSource {
 }
 
 /** The result of asking the monitor that polls a cache. All members are null if no other monitor does. */
-export interface FromPoller {
-  readonly details: PollerDetails | null;
-  readonly polledBy: { readonly monitor: string; readonly group: string } | null;
-  /** The reason why `details` is missing. */
-  readonly pollerError: string | null;
-}
+export type FromPoller = PollerSource & { readonly details: PollerDetails | null };
 
 export const NOT_FORWARDED: FromPoller = { details: null, polledBy: null, pollerError: null };
 
@@ -106,7 +83,7 @@ export function cacheTable(source: CacheTableSource): string {
     cachegroups: [...cachegroups.keys()],
     rows: caches.map((state) => rowOf(state, source, cachegroups)),
     disputed: caches.filter((state) => isDisputed?.(state)).map(({ monitored }) => monitored.name),
-  });
+  } satisfies CacheTableDocument);
 }
 
 const tableEnd = (ignored: readonly string[]): string =>
@@ -161,38 +138,40 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
   const families = marks.kept?.verdict ?? verdict;
   const { errorShare, typicalErrorShare } = errorShares(state, marks);
   const downFamily = source.downFamilyOf?.(state) ?? null;
-  return [
-    monitored.name,
-    cachegroups.get(monitored.server.cachegroup),
-    monitored.server.type,
-    monitored.server.status,
-    tableState(state, source.isAvailable(state)),
-    // This monitor's verdict without its peers, or null if there is none yet.
-    verdict?.isAvailable ?? null,
-    since?.timeMs ?? null,
-    since?.isLonger ?? false,
-    // Null if the cache has no such address.
-    monitored.hasIpv4 ? (families?.ipv4Available ?? false) : null,
-    monitored.hasIpv6 ? (families?.ipv6Available ?? false) : null,
-    values.loadAverage,
-    values.kbps,
-    values.capacityKbps,
-    values.connections,
-    values.healthMs,
-    state.lastPollMs,
-    shownStatusText(state, marks),
-    // The group that reaches the cache while its own group cannot, or null.
-    upFromOf(state),
-    marks.kept?.pool.scope ?? null,
-    marks.hold?.reason ?? null,
+  const failure = downFamily && state.polls.failing[downFamily];
+  const [cause, peerCause] = [localCause(state, marks), source.peerCauseOf?.(state) ?? null];
+  const row: CacheRow = {
+    name: monitored.name,
+    cachegroup: cachegroups.get(monitored.server.cachegroup) ?? 0,
+    type: monitored.server.type,
+    status: monitored.server.status,
+    state: tableState(state, source.isAvailable(state)),
+    own: verdict?.isAvailable ?? null,
+    sinceMs: since?.timeMs ?? null,
+    isLonger: since?.isLonger ?? false,
+    ipv4: monitored.hasIpv4 ? (families?.ipv4Available ?? false) : null,
+    ipv6: monitored.hasIpv6 ? (families?.ipv6Available ?? false) : null,
+    loadAverage: values.loadAverage,
+    kbps: values.kbps,
+    capacityKbps: values.capacityKbps,
+    connections: values.connections,
+    healthMs: values.healthMs,
+    lastPollMs: state.lastPollMs,
+    reason: statusText({ cause }),
+    upFrom: upFromOf(state),
+    keptBy: marks.kept?.pool.scope ?? null,
+    heldFor: marks.hold?.reason ?? null,
     errorShare,
     typicalErrorShare,
     downFamily,
-    source.isUnconfirmed?.(state) ?? false,
-    source.peerReasonOf?.(state) ?? null,
-    downFamily && state.polls.failing[downFamily],
-    limitKbpsOf(monitored, values),
-  ];
+    isUnconfirmed: source.isUnconfirmed?.(state) ?? false,
+    peerReason: peerCause && statusText({ cause: peerCause }),
+    familyFailure: failure && withShortError(failure),
+    limitKbps: limitKbpsOf(monitored, values),
+    cause: cause === HEALTHY ? null : explain(cause),
+    peerCause: peerCause && explain(peerCause),
+  };
+  return cacheTableFields.map((field) => row[field]);
 }
 
 /** Only outliers and ejected caches have a typical share. */
@@ -209,9 +188,9 @@ export function* cacheIndexParts(caches: readonly CacheState[]): Generator<strin
   const lists = new Map<readonly DeliveryServiceId[], number>();
   yield '{"caches":';
   yield* arrayParts(caches, ({ monitored: { name, server, deliveryServices } }) => {
-    if (!lists.has(deliveryServices)) lists.set(deliveryServices, lists.size);
+    const services = getOrCreate(lists, deliveryServices, () => lists.size);
     const addresses = server.interfaces.flatMap((each) => each.addresses.map(({ address }) => address));
-    return { name, fqdn: server.fqdn, addresses, services: lists.get(deliveryServices) };
+    return { name, fqdn: server.fqdn, addresses, services } satisfies CacheIndexDocument['caches'][number];
   });
   yield ',"serviceLists":';
   yield* arrayParts(lists.keys(), (list) => list);
@@ -250,6 +229,7 @@ export function cacheDetail(query: Query, source: CacheDetailSource, from = NOT_
               ipv4Available: verdict.ipv4Available,
               ipv6Available: verdict.ipv6Available,
               reason: localStatusText(state),
+              cause: explain(localCause(state)),
               poller: judgedBy(state),
               timeMs: state.lastPollMs,
               // The monitor that reported the verdict, or null if it comes from a local poll or the config.
@@ -260,17 +240,19 @@ export function cacheDetail(query: Query, source: CacheDetailSource, from = NOT_
       hasIpv4: monitored.hasIpv4,
       hasIpv6: monitored.hasIpv6,
       ...measured,
+      health: withShortError(measured.health),
+      stat: withShortError(measured.stat),
       capacityKbps: measured.capacityKbps || values.capacityKbps,
       polledBy: from.polledBy,
       pollerError: from.pollerError,
-      pollerVerdicts: from.details?.verdicts ?? [],
+      pollerVerdicts: from.details?.verdicts.map(explained) ?? [],
       thresholds: [...monitored.computedThresholds, ...monitored.rawThresholds],
       peers: peerVerdicts(source.peers ?? [], state),
       protection: monitored.protection ?? null,
       keptBy: marks.kept?.pool.scope ?? null,
       hold: marks.hold,
       ...errorShares(state, marks),
-    }),
+    } satisfies CacheDetail),
   );
 }
 
@@ -302,11 +284,14 @@ export function cacheHistory(
   if (name === undefined) return textError(400, 'name the cache: /api/cache-history?cache=NAME');
   const past = history?.ofCache(name, Date.now());
   const polls = details?.polls ?? recent.of(cacheName(name));
-  return json(JSON.stringify({ cache: name, polls, ...poller, ...past }));
+  return json(JSON.stringify({ cache: name, polls, ...poller, ...past } satisfies Partial<CacheHistory>));
 }
 
 /** Lists the peers that have a verdict on the cache, and those that do not answer. */
-export const peerVerdicts = (peers: readonly PeerState<string>[], { monitored }: CacheState) =>
+export const peerVerdicts = (
+  peers: readonly PeerState<string>[],
+  { monitored }: CacheState,
+): MonitorVerdict[] =>
   peers.flatMap(({ name, answer, error }) => {
     const opinion = answer.caches.get(monitored.name);
     if (opinion === undefined && error === null) return [];
@@ -316,6 +301,7 @@ export const peerVerdicts = (peers: readonly PeerState<string>[], { monitored }:
       ipv4Available: opinion?.ipv4Available ?? null,
       ipv6Available: opinion?.ipv6Available ?? null,
       reason: error ?? statusText(opinion),
+      cause: error === null ? explain(opinion?.cause) : { summary: shortError(error) },
     };
   });
 

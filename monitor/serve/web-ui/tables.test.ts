@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
+import { cacheTableFields } from '../../api/cache-routes.ts';
 import { ownValues } from '../../fleet/values/cache-values.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
-import { RecentPolls } from '../../stats/recent-polls.ts';
 import {
   cacheServer,
   networkInterface,
@@ -19,9 +19,9 @@ import {
 import type { Reply } from '../http/reply.ts';
 import { parseQuery } from '../http/url.ts';
 import { NO_MARKS } from '../protection-marks.ts';
-import { cacheDetail, cacheHistory, cacheTable, cacheTableFields } from './caches.ts';
+import { cacheDetail, cacheTable } from './caches.ts';
 import { type ServiceTableSource, serviceTableParts } from './delivery-services.ts';
-import { type CountedCaches, countCaches, type Overview, overviewText } from './overview.ts';
+import { type CountedCaches, countCaches, type OverviewSource, overviewText } from './overview.ts';
 
 const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
 const demo = deliveryServiceId('demo');
@@ -106,6 +106,8 @@ describe('the table of caches', () => {
       downFamily: null,
       isUnconfirmed: false,
       peerReason: null,
+      cause: null,
+      peerCause: null,
       familyFailure: null,
       limitKbps: null,
     });
@@ -161,6 +163,7 @@ describe('the detail of a cache', () => {
       poller: 'health',
       timeMs: T + 2000,
       from: null,
+      cause: { summary: 'available' },
       receivedMs: null,
     });
     assert.equal(detail.isPolledHere, true);
@@ -250,22 +253,6 @@ describe('the detail of a cache', () => {
     });
 });
 
-describe('the history of a cache', () => {
-  it('has the latest polls of that cache, oldest first', () => {
-    const recent = new RecentPolls();
-    const poll = { isAvailable: true, isAnswered: true, loadAverage: 0.25, kbpsOut: 8000, durationMs: 5 };
-    recent.record(cacheName('edge-1'), { ...poll, timeMs: T });
-    recent.record(cacheName('edge-2'), { ...poll, timeMs: T + 1 });
-    const { cache, polls, polledBy } = read(cacheHistory(parseQuery('cache=edge-1'), recent));
-    assert.deepEqual([cache, polls, polledBy], ['edge-1', [{ ...poll, timeMs: T }], null]);
-    assert.deepEqual(read(cacheHistory(parseQuery('cache=nobody'), recent)).polls, []);
-  });
-
-  it('is refused without a name', () => {
-    assert.equal(cacheHistory(parseQuery(''), new RecentPolls()).status, 400);
-  });
-});
-
 describe('the table of delivery services', () => {
   it('counts the caches of each, and names cachegroups that have none left', () => {
     const states = statesOf({
@@ -290,6 +277,7 @@ describe('the table of delivery services', () => {
       {
         xmlId: 'demo',
         type: null,
+        since: null,
         isAvailable: true,
         reason: '',
         caches: 3,
@@ -303,6 +291,7 @@ describe('the table of delivery services', () => {
       {
         xmlId: 'lonely',
         type: null,
+        since: null,
         isAvailable: false,
         reason: '',
         caches: 0,
@@ -335,8 +324,8 @@ it('if many caches of a delivery service are down, only the first ones are named
 });
 
 describe('the overview', () => {
-  const overview = (source: Overview & CountedCaches) => overviewText(source, countCaches(source));
-  const document = (changes: Partial<Overview & CountedCaches> = {}) =>
+  const overview = (source: OverviewSource & CountedCaches) => overviewText(source, countCaches(source));
+  const document = (changes: Partial<OverviewSource & CountedCaches> = {}) =>
     JSON.parse(
       overview({
         routers: { ageMs: null, monitor: null, addresses: { count: 0, first: [] } },

@@ -1,34 +1,27 @@
 /**
- * The data behind the table of caches: parsing, filtering, sorting and counting. Each cache has one object
+ * The data behind the table of caches: filtering, sorting and counting. Each cache has one object
  * that is updated in place, so that 5,000 caches cost only a few milliseconds.
  */
 
-import type {
-  Cache,
-  CacheFilter,
-  CacheIndexDocument,
-  CacheRow,
-  CacheTableDocument,
-  Condition,
-  Pickable,
-  SortKey,
-} from '../types.ts';
+import { applyRow, conditionOf, newCache, readRows } from './cache-rows.ts';
 import { reasonOf } from './cache-texts.ts';
 import { useOfCache } from './capacity.ts';
 import { wordsIn } from './format.ts';
 import { NameSet } from './names.ts';
 import { isOutlier } from './protection.ts';
-import { causeFirst } from './reasons.ts';
+import { causeText } from './reasons.ts';
 import { ageRank, sortedBy } from './sorting.ts';
+import type {
+  Cache,
+  CacheFilter,
+  CacheIndexDocument,
+  CacheTableDocument,
+  Pickable,
+  SortKey,
+} from './types.ts';
 
 /** Worst first. */
 const RANK = { down: 0, waiting: 1, out: 2, available: 3 };
-
-export function conditionOf(state: string, status: string): Condition {
-  if (state === 'available') return 'available';
-  if (status !== 'REPORTED' && status !== 'ONLINE') return 'out';
-  return state === 'down' ? 'down' : 'waiting';
-}
 
 export class CacheTable {
   #caches = new Map<string, Cache>();
@@ -45,73 +38,18 @@ export class CacheTable {
   }
 
   /** Loads a new table. Caches that are still there keep their object. */
-  update({ fields, cachegroups, rows, disputed = [] }: CacheTableDocument, nowMs: number) {
+  update(document: CacheTableDocument, nowMs: number) {
+    const { cachegroups, rows, disputed } = document;
     const disputes = new Set(disputed);
-    const at = Object.fromEntries(fields.map((field, index) => [field, index]));
-    const cell = <Field extends keyof CacheRow>(row: unknown[], field: Field) =>
-      row[at[field] ?? -1] as CacheRow[Field];
     const before = this.#caches;
     const caches = new Map<string, Cache>();
     let hasNewNames = rows.length !== before.size;
-    for (const row of rows) {
-      const name = String(cell(row, 'name'));
-      const known = before.get(name);
-      hasNewNames ||= known === undefined;
-      const status = String(cell(row, 'status'));
-      const condition = conditionOf(cell(row, 'state'), status);
-      const own = cell(row, 'own') ?? null;
-      const keptBy = cell(row, 'keptBy') ?? null;
-      const typicalErrorShare = cell(row, 'typicalErrorShare') ?? null;
-      const isOverruled = keptBy === null && own !== null && own !== (condition === 'available');
-      const isDisputed = disputes.has(name) || isOverruled;
-      const upFrom = condition === 'available' ? (cell(row, 'upFrom') ?? null) : null;
-      const cache = known ?? newCache(name);
-      if (known !== undefined && known.condition !== condition) cache.changedMs = nowMs;
-      const cachegroup = cachegroups[cell(row, 'cachegroup')] ?? '';
-      const type = String(cell(row, 'type'));
-      const reason = String(cell(row, 'reason'));
-      if (
-        cache.reason !== reason ||
-        cache.cachegroup !== cachegroup ||
-        cache.status !== status ||
-        cache.isDisputed !== isDisputed ||
-        cache.upFrom !== upFrom ||
-        isOutlier(cache) !== (typicalErrorShare !== null) ||
-        cache.type !== type
-      ) {
-        const marks = [
-          isDisputed && 'disputed',
-          upFrom !== null && 'path lost',
-          typicalErrorShare !== null && '5xx',
-        ]
-          .filter(Boolean)
-          .join(' ');
-        // A search finds the words on the screen as well as those in the logs.
-        const reasons = `${reason} ${causeFirst(reason)}`;
-        cache.searched = `${name} ${cachegroup} ${type} ${status} ${reasons} ${marks}`.toLowerCase();
-      }
-      Object.assign(cache, { cachegroup, type, status, condition, own, isDisputed, upFrom, reason });
-      cache.keptBy = keptBy;
-      cache.isUnconfirmed =
-        cell(row, 'isUnconfirmed') === true && status === 'REPORTED' && condition !== 'waiting';
-      cache.peerReason = cell(row, 'peerReason') ?? null;
-      cache.downFamily = cell(row, 'downFamily') ?? null;
-      cache.familyError = cell(row, 'familyFailure')?.error ?? null;
-      cache.heldFor = cell(row, 'heldFor') ?? null;
-      cache.errorShare = cell(row, 'errorShare') ?? null;
-      cache.typicalErrorShare = typicalErrorShare;
-      cache.sinceMs = cell(row, 'sinceMs');
-      cache.isLonger = cell(row, 'isLonger');
-      cache.ipv4 = cell(row, 'ipv4');
-      cache.ipv6 = cell(row, 'ipv6');
-      cache.loadAverage = cell(row, 'loadAverage');
-      cache.kbps = cell(row, 'kbps');
-      cache.capacityKbps = cell(row, 'capacityKbps');
-      cache.limitKbps = cell(row, 'limitKbps') ?? null;
-      cache.connections = cell(row, 'connections');
-      cache.healthMs = cell(row, 'healthMs');
-      cache.lastPollMs = cell(row, 'lastPollMs');
-      caches.set(name, cache);
+    for (const row of readRows(document)) {
+      const known = before.get(row.name);
+      if (known === undefined) hasNewNames = true;
+      else if (known.condition !== conditionOf(row.state, row.status)) known.changedMs = nowMs;
+      const cache = known ?? newCache(row.name);
+      caches.set(row.name, applyRow(cache, row, cachegroups[row.cachegroup], disputes.has(row.name)));
     }
     this.#caches = caches;
     if (hasNewNames) this.names.caches = new NameSet(caches.keys());
@@ -120,39 +58,12 @@ export class CacheTable {
   }
 }
 
-export function newCache(name: string): Cache {
-  return {
-    name,
-    cachegroup: '',
-    type: '',
-    status: '',
-    condition: 'waiting',
-    own: null,
-    isDisputed: false,
-    isUnconfirmed: false,
-    upFrom: null,
-    keptBy: null,
-    heldFor: null,
-    errorShare: null,
-    typicalErrorShare: null,
-    sinceMs: null,
-    isLonger: false,
-    ipv4: null,
-    ipv6: null,
-    loadAverage: null,
-    kbps: null,
-    capacityKbps: 0,
-    limitKbps: null,
-    connections: null,
-    healthMs: 0,
-    lastPollMs: null,
-    reason: '',
-    peerReason: null,
-    downFamily: null,
-    familyError: null,
-    searched: name.toLowerCase(),
-    changedMs: 0,
-  };
+/** A search finds the words on the screen as well as those in the logs. */
+function searchedText(cache: Cache) {
+  const { name, cachegroup, type, status, reason, cause, isDisputed, upFrom } = cache;
+  const marks = [isDisputed && 'disputed', upFrom !== null && 'path lost', isOutlier(cache) && '5xx'];
+  const words = [name, cachegroup, type, status, reason, cause && causeText(cause), ...marks];
+  return words.filter(Boolean).join(' ').toLowerCase();
 }
 
 function matchesState(cache: Cache, picked: Pickable) {
@@ -191,7 +102,8 @@ export function pick(
   pollerOf: (cachegroup: string) => string = () => '',
   index: CacheIndex = new CacheIndex(),
 ): Cache[] {
-  const searches = wordsIn(filter.text).map((word) => searchFor(word, caches, index));
+  const texts = new Map(filter.text ? caches.map((cache) => [cache, searchedText(cache)]) : []);
+  const searches = wordsIn(filter.text).map((word) => searchFor(word, texts, index));
   const ofService = filter.ds ? index.ofService(filter.ds) : null;
   const passing = caches.filter(
     (cache) =>
@@ -208,11 +120,11 @@ export function pick(
  * A partial delivery service name only counts if the word matches nothing else. Otherwise a search for
  * `london` would find every cache that serves `london-news`.
  */
-function searchFor(word: string, caches: readonly Cache[], index: CacheIndex): (cache: Cache) => boolean {
+function searchFor(word: string, texts: ReadonlyMap<Cache, string>, index: CacheIndex) {
   const known = index.matching(word);
-  const hasWord = ({ searched }: Cache) => searched.includes(word);
-  const names = known.size > 0 || caches.some(hasWord) ? known : index.ofServicesLike(word);
-  return (cache) => hasWord(cache) || names.has(cache.name);
+  const hasWord = (cache: Cache) => texts.get(cache)?.includes(word);
+  const names = known.size > 0 || [...texts.keys()].some(hasWord) ? known : index.ofServicesLike(word);
+  return (cache: Cache) => hasWord(cache) || names.has(cache.name);
 }
 
 export const sinceOf = ({ sinceMs, isLonger }: Cache) =>

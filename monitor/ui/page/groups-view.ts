@@ -1,6 +1,5 @@
 /** The Groups view: which monitors are live, which group polls what, and which handovers are in progress. */
 
-import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
 import { duration, lastingText, visible } from './format.ts';
 import {
@@ -15,8 +14,8 @@ import {
   webUiUrl,
 } from './groups.ts';
 import { monitorNow } from './monitor-api.ts';
-import { causeFirst } from './reasons.ts';
 import { describeOtherSite, describeSite, otherSiteOf } from './sites.ts';
+import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from './types.ts';
 
 /** A group's data counts as stale after this long. */
 const STALE_MS = 5000;
@@ -199,6 +198,6 @@ function memberOf(member: GroupMember, { own, site }: MonitorGroup, hasLinks: bo
       { class: 'member-state' },
       `${self ? 'this monitor, ' : ''}${stateOf(member, own)}${lasting}`,
     ),
-    ...(error ? [element('span', { class: 'member-error' }, causeFirst(error))] : []),
+    ...(error ? [element('span', { class: 'member-error' }, member.shortError ?? error)] : []),
   );
 }

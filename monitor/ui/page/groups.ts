@@ -1,7 +1,7 @@
 /** Interprets `/api/monitor-groups`: which group polls what, and which members are live. */
 
-import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from '../types.ts';
 import { ageRank, sortedBy } from './sorting.ts';
+import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from './types.ts';
 
 /** Maps each cachegroup to the group that polls it, or to both during a handover. Empty in legacy mode. */
 export function pollersOf(document: MonitorGroups | null): ReadonlyMap<string, string> {
@@ -40,7 +40,7 @@ export function signOf(
 export function stateOf(member: GroupMember, own: boolean) {
   const sign = signOf(member, own);
   if (sign !== 'silent') return sign === 'live' ? 'live' : 'not polled yet';
-  if (member.error?.includes('its answer cannot be read')) return 'unreadable';
+  if (member.isUnreadable) return 'unreadable';
   // It responds, but not yet for long enough to get its share of the polls back.
   return member.error === null ? 'recovering' : lossOf([member]);
 }
