@@ -25,7 +25,7 @@ import { HoldFile } from './pipeline/hold-file.ts';
 import { familiesOfHost } from './pipeline/host-families.ts';
 import type { PollProcessor } from './pipeline/poll-processor.ts';
 import { ProtectionLoop } from './pipeline/protection-loop.ts';
-import { type PlanInput, planMonitoring } from './plan.ts';
+import { type PlanInput, planMonitoring } from './planning/plan.ts';
 import { EventLoopStalls } from './poll/event-loop-stalls.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
 import type { ServedGroupsView } from './serve/served.ts';
@@ -217,7 +217,12 @@ export class Monitoring implements MonitorParts {
     const { site, distributedPolling: isDistributed } = settings().monitor;
     const { links, states, stalls } = this;
     return new SnapshotSync({
-      ...{ links, states, isDistributed, fetchSnapshot, onFault, log: logs.for('config') },
+      links,
+      states,
+      isDistributed,
+      fetchSnapshot,
+      onFault,
+      log: logs.for('config'),
       self: site ? `${site.name}/${this.self}` : this.self,
       trySample: sampleTrial({ userAgent, secureContext, stalls, settings: () => settings().monitor }),
       awaitsAssignment: () => this.distributed?.sources.waitingReason != null,

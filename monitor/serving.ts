@@ -1,5 +1,6 @@
 import { stackOf } from '../common/log.ts';
 import { monotonicNow } from '../common/time.ts';
+import { NEWS_ROUTE } from './api/paths.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import type { SitePem } from './fleet/links/certificate.ts';
 import type { GateScope } from './health/readiness-gate.ts';
@@ -20,8 +21,6 @@ import type { Served } from './serve/served.ts';
 
 /** The time that responses in flight get to finish at shutdown. */
 const CLOSE_GRACE_MS = 1000;
-
-const NEWS_ROUTE = '/api/verdict-news';
 
 export interface ServingOptions extends Pick<HistoryServiceOptions, 'links' | 'isShortOfCpu'> {
   readonly served: Served;

@@ -10,9 +10,9 @@ test('the import rules name only files and folders that exist', () => {
 });
 
 for (const moved of [
-  'monitor/plan.ts',
+  'monitor/fleet/assignment/offers.ts',
   'monitor/config',
-  'monitor/commands',
+  'monitor/commands/status',
   'common/http',
   'operator/planning',
 ]) {
@@ -44,6 +44,14 @@ describe('the rules', () => {
   }
 
   const refused: [string, string][] = [
+    ['monitor/fleet/new-folder/a.ts', 'export {};'],
+    ['monitor/health/new-folder/a.ts', 'export {};'],
+    ['monitor/fleet/verdicts/a.ts', `import type { X } from '../compat/y.ts';`],
+    ['monitor/fleet/links/a.ts', `import type { X } from '../context.ts';`],
+    ['monitor/stats/a.ts', `import type { X } from '../peers/y.ts';`],
+    ['monitor/poll/a.ts', `import type { X } from '../health/y.ts';`],
+    ['common/traffic-ops/a.ts', `import { x } from '../snapshot/cdn-file/y.ts';`],
+    ['sim/demo/a.ts', `import { x } from '../index.ts';`],
     ['monitor/parse/a.ts', `import { x } from '../serve/y.ts';`],
     ['monitor/health/a.ts', `import type { X } from '../poll/y.ts';`],
     ['monitor/poll/a.ts', `import {\n  x,\n} from '../serve/y.ts';`],

@@ -6,23 +6,56 @@ import { type ESTree, parseSync } from 'rolldown/utils';
 /** The text of all modules, keyed by their path in the project. */
 export type Modules = ReadonlyMap<string, string>;
 
-/** Commands that only the monitor's entry points load. */
-const commands = ['commands'];
+/**
+ * The subfolders of each folder of the product, from the bottom up. Each may import only those of earlier layers, so no
+ * two import each other. Names in one string share a layer, and `.` stands for the folder's own files.
+ */
+const layers: Readonly<Record<string, readonly string[]>> = {
+  common: ['.', 'http json', 'kube traffic-ops', 'snapshot', 'assignment', 'sites'],
+  'common/snapshot': ['.', 'cdn-file guards', 'feed'],
+  monitor: [
+    'config',
+    'parse',
+    'health',
+    'api log',
+    'peers stats',
+    'poll',
+    'pipeline',
+    'fleet',
+    'history planning ui',
+    'serve',
+    'commands',
+    '.',
+  ],
+  'monitor/commands': ['check compare status'],
+  'monitor/fleet': [
+    'assignment verdicts',
+    'links',
+    'compat values',
+    'reports',
+    'ownership peering',
+    'sites statistics',
+    'plans',
+    'snapshot-sync',
+    '.',
+  ],
+  'monitor/history': ['.', 'causes', 'recording'],
+  'monitor/serve': ['http', 'statistics', '.', 'metrics web-ui', 'fleet', 'routing'],
+  'monitor/stats': ['history', '.'],
+  'monitor/ui': ['page', '.'],
+  operator: ['api leases planning', 'kube resources', 'config', 'reconcile', 'release serve', '.'],
+  'operator/api': ['.', 'v1alpha1'],
+  'operator/reconcile': ['.', 'rollout', 'group', 'status'],
+  sim: ['.', 'router sites', 'demo'],
+};
 
-/** The stages that no earlier stage may import. The plain monitor can be read without `distributed`. */
-const lastStages = ['pipeline', 'fleet', 'serve', 'ui', ...commands];
+/** Released entry points that must stay in a bottom layer. They count as the top one. */
+const entryPoints: readonly string[] = ['sim/demo.ts', 'sim/index.ts'];
 
-/** The monitor's folders, each with the later stages that it must not import. */
+/** Earlier layers that a folder must not import either, because data flows the other way or does not concern it. */
 const mayNotImport: Readonly<Record<string, readonly string[]>> = {
-  'monitor/config': ['poll', 'parse', 'health', 'peers', 'stats', ...lastStages],
-  'monitor/poll': ['health', 'peers', 'stats', ...lastStages],
-  'monitor/parse': ['poll', 'health', 'peers', 'stats', ...lastStages],
-  'monitor/health': ['poll', 'peers', ...lastStages],
-  'monitor/stats': ['poll', 'peers', ...lastStages],
-  'monitor/peers': ['poll', ...lastStages],
-  'monitor/pipeline': ['fleet', 'serve', 'ui', ...commands],
-  'monitor/fleet': ['serve', 'ui', ...commands],
-  'monitor/serve': commands,
+  'monitor/poll': ['health', 'peers', 'stats'],
+  'monitor/history': ['poll', 'pipeline'],
 };
 
 /** Packages that only some folders may load. */
@@ -41,20 +74,24 @@ const pureFolders: readonly string[] = [
   'monitor/fleet/ownership',
   'monitor/fleet/verdicts',
   'monitor/stats',
-  'monitor/history/causes',
+  'monitor/history',
+  'monitor/api',
+  'monitor/planning',
+  'monitor/fleet/reports',
   'common/assignment',
   'common/sites',
   'operator/planning',
   'operator/resources',
 ];
 
+/** The one subfolder of these that does I/O. */
+const impureFolder = 'monitor/history/recording';
+
 /** Single files with the same rule. */
 const pureFiles: readonly string[] = [
-  'monitor/plan.ts',
   'monitor/fleet/assignment/offers.ts',
-  'monitor/fleet/compat/opinion-format.ts',
+  'monitor/fleet/compat/older-verdicts.ts',
   'monitor/fleet/links/certificate.ts',
-  'monitor/fleet/links/site-names.ts',
   'monitor/fleet/statistics/statistics-format.ts',
 ];
 
@@ -64,17 +101,24 @@ const [uiFolder, pageFolder] = ['monitor/ui', 'monitor/ui/page'];
 /** Returns the files and folders that a rule names but that do not exist. Such a rule would check nothing. */
 export function findMissingPaths(files: readonly string[]): string[] {
   const folders = new Set([
-    ...Object.entries(mayNotImport).flatMap(([stage, later]) => [
+    ...Object.entries(mayNotImport).flatMap(([stage, others]) => [
       stage,
-      ...later.map((name) => `monitor/${name}`),
+      ...others.map((name) => `monitor/${name}`),
     ]),
     ...Object.values(packagesOnlyIn).flat(),
+    ...Object.entries(layers).flatMap(([parent, names]) =>
+      names
+        .join(' ')
+        .split(' ')
+        .map((name) => path.posix.join(parent, name)),
+    ),
     ...pureFolders,
+    impureFolder,
     pageFolder,
   ]);
   return [
     ...[...folders].filter((folder) => !files.some((file) => file.startsWith(`${folder}/`))),
-    ...pureFiles.filter((file) => !files.includes(file)),
+    ...[...pureFiles, ...entryPoints].filter((file) => !files.includes(file)),
   ];
 }
 
@@ -123,6 +167,29 @@ function parseModule(file: string, text: string): ParsedModule {
   return { imports, impureCalls };
 }
 
+/** Keyed by each folder around a file: the subfolder that has the file, and its layer, or -1 if it has none. */
+type Layers = ReadonlyMap<string, { readonly name: string; readonly index: number }>;
+
+function layersOf(file: string): Layers {
+  const folders = file.split('/').slice(0, -1);
+  if (layers[folders[0] ?? ''] === undefined) return new Map();
+  if (entryPoints.includes(file)) return new Map([[folders.join('/'), { name: file, index: Infinity }]]);
+  return new Map(
+    folders.map((_, depth) => {
+      const parent = folders.slice(0, depth + 1).join('/');
+      const name = folders[depth + 1] ?? '.';
+      const index = (layers[parent] ?? ['.']).findIndex((layer) => layer.split(' ').includes(name));
+      return [parent, { name, index }];
+    }),
+  );
+}
+
+const isBelow = (target: Layers, own: Layers): boolean =>
+  [...own].every(([parent, { name, index }]) => {
+    const other = target.get(parent);
+    return other === undefined || other.name === name || other.index < index;
+  });
+
 /** Returns one line for each violation. Tests and test helpers may import anything. */
 export function findBreaches(modules: Modules): string[] {
   const checked = [...modules].filter(([file]) => !/\.i?test\.ts$|(^|\/)testing\//.test(file));
@@ -131,16 +198,23 @@ export function findBreaches(modules: Modules): string[] {
   for (const [file, { imports }] of parsed) {
     const isIn = (folder: string): boolean => file.startsWith(`${folder}/`);
     const stage = file.split('/').slice(0, 2).join('/');
+    const own = layersOf(file);
+    if ([...own.values()].some(({ index }) => index < 0))
+      breaches.push(`${file} is in no layer: add its folder to scripts/import-rules.ts`);
     for (const { target, typeOnly } of imports) {
       const folders = packagesOnlyIn[target];
       if (folders !== undefined && !typeOnly && !folders.some(isIn))
         breaches.push(`${file} imports ${target}: only ${folders.join(' and ')} may load it`);
-      if (mayNotImport[stage]?.some((later) => target.startsWith(`monitor/${later}/`)))
-        breaches.push(`${file} imports ${target}, which belongs to a later stage`);
+      if (
+        !isBelow(layersOf(target), own) ||
+        mayNotImport[stage]?.some((one) => target.startsWith(`monitor/${one}/`))
+      )
+        breaches.push(`${file} imports ${target}, which is not in a layer that it may use`);
       if (isIn(uiFolder) && !typeOnly && !target.startsWith(`${pageFolder}/`))
         breaches.push(`${file} imports ${target}: the browser can load only ${pageFolder}; use import type`);
     }
-    if (pureFiles.includes(file) || pureFolders.some(isIn)) breaches.push(...findImpurities(file, parsed));
+    if (pureFiles.includes(file) || (pureFolders.some(isIn) && !isIn(impureFolder)))
+      breaches.push(...findImpurities(file, parsed));
   }
   return breaches;
 }

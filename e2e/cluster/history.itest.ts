@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CacheName, cachegroupName } from '../../common/ids.ts';
-import type { Change } from '../../monitor/history/change.ts';
+import type { Change } from '../../monitor/api/web-ui-routes.ts';
 import { CdnFixture, isReady } from './testing/cdn-fixture.ts';
 import { whyNoTestCluster } from './testing/open-cluster.ts';
 

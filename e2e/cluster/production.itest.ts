@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import https from 'node:https';
 import { after, before, describe, test } from 'node:test';
 import { issueCertificate } from '../../common/testing/issue-certificate.ts';
-import type { Change } from '../../monitor/history/change.ts';
+import type { Change } from '../../monitor/api/web-ui-routes.ts';
 import { ask } from '../../monitor/testing/asking.ts';
 import { clusterFolder } from './clean-up.ts';
 import { skipIfExternal } from './found/settings.ts';

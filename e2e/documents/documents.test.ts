@@ -127,9 +127,9 @@ test('docs/image.md lists the build arguments of the Dockerfile', () => {
 });
 
 test('docs/routes.md and the OpenAPI description list exactly the routes of the monitor', () => {
-  const sources = listProjectFiles().filter((file) =>
-    /^monitor\/(serve|stats|fleet|history)\/(?!testing\/)[\w/-]+\.ts$/.test(file),
-  );
+  const sources = listProjectFiles()
+    .filter((file) => /^monitor\/(serve|stats|fleet|history)\/(?!testing\/)[\w/-]+\.ts$/.test(file))
+    .concat('monitor/api/paths.ts');
   const routesIn = (file: string): readonly string[] =>
     readProjectFile(file).match(/(?<=['`])\/(publish|api)\/[\w.-]+(?=['`?])/g) ?? [];
   const served = [...new Set(sources.flatMap(routesIn).sort())];

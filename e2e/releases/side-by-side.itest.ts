@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { readSnapshotState } from '../../monitor/fleet/snapshot-sync/state-format.ts';
+import { read } from '../../monitor/api/reader.ts';
+import { snapshotState } from '../../monitor/api/snapshot-state-route.ts';
 import { releases } from '../../scripts/promises/releases.ts';
 import { freePort } from '../../sim/listening.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
@@ -131,7 +132,7 @@ async function closePorts(t: TestContext, commit: string, sources: string): Prom
       const { text } = await folder.get(
         `/api/snapshot-state?trial=${cdn.trafficOps.content.snapshot.stats.date}`,
       );
-      const { trial } = readSnapshotState(JSON.parse(text));
+      const { trial } = read(snapshotState, JSON.parse(text));
       return trial?.results.some(({ monitor, failure }) => monitor === 'old-0' && failure !== null) === true;
     });
   }

@@ -3,8 +3,7 @@
 import { stackOf } from '../../common/log.ts';
 import { compareWithLegacy } from './beside-legacy.ts';
 import { checkEdit } from './edit-checks.ts';
-import type { Fail } from './promises.ts';
-import { LOST_OWNER_MS, Promises, SETTLED_MS } from './promises.ts';
+import { type Fail, LOST_OWNER_MS, Promises, SETTLED_MS } from './promises.ts';
 import type { Kind } from './random-cdn.ts';
 import { RandomEdit } from './random-edit.ts';
 import { RandomFaults } from './random-faults.ts';

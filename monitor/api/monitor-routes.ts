@@ -12,6 +12,7 @@ import {
   text,
   textError,
 } from './operation.ts';
+import { DETAILS_ROUTE, NEWS_ROUTE, SECOND_OPINION_ROUTE, VALUES_ROUTE } from './paths.ts';
 import {
   about,
   atMost,
@@ -95,7 +96,7 @@ export const secondOpinion = object({
 
 export const monitorRoutes: readonly RouteDescription[] = [
   {
-    path: '/api/verdict-news',
+    path: NEWS_ROUTE,
     id: 'streamVerdictNews',
     summary: 'An empty server-sent event whenever CrStates changes',
     description:
@@ -105,7 +106,7 @@ export const monitorRoutes: readonly RouteDescription[] = [
     isOnSitePort: true,
   },
   {
-    path: '/api/second-opinion',
+    path: SECOND_OPINION_ROUTE,
     id: 'getSecondOpinion',
     summary: 'The result of one extra poll of a cache',
     description: 'Requests never queue behind those for other routes.',
@@ -119,7 +120,7 @@ export const monitorRoutes: readonly RouteDescription[] = [
     unavailable: ['The monitor cannot poll the cache, or the result is inconclusive. The body says why.'],
   },
   {
-    path: '/api/cache-values',
+    path: VALUES_ROUTE,
     id: 'getCacheValues',
     summary: 'Load, traffic and capacity of caches',
     description: 'Without `site`, `group` or `own`, it has the values of all caches.',
@@ -135,7 +136,7 @@ export const monitorRoutes: readonly RouteDescription[] = [
     isOnSitePort: true,
   },
   {
-    path: '/api/cache-polls',
+    path: DETAILS_ROUTE,
     id: 'getCachePolls',
     summary: 'The details of one cache from a monitor that polls it',
     parameters: [

@@ -3,7 +3,7 @@
 import type { Findings, Measurement } from '../health/cause.ts';
 import type { SentFindings } from '../health/explain.ts';
 import { goError, json, NO_PLAN, NOT_DISTRIBUTED, type RouteDescription } from './operation.ts';
-import type { TypeOf } from './shapes.ts';
+import { OBSERVATIONS_ROUTE } from './paths.ts';
 import {
   about,
   atMost,
@@ -18,13 +18,12 @@ import {
   refined,
   type Shape,
   string,
+  type TypeOf,
   timeMs,
   tuple,
   unchecked,
 } from './shapes.ts';
 import { cause, family, stay } from './shared-schemas.ts';
-
-export const OBSERVATIONS_ROUTE = '/api/observations';
 
 /** More would not fit into the request line that proxies allow. */
 export const MAX_OPINION_REQUESTS = 100;

@@ -1,5 +1,6 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { json, NO_PLAN, query, type RouteDescription, textError } from './operation.ts';
+import { SNAPSHOT_STATE_ROUTE } from './paths.ts';
 import {
   anything,
   boolean,
@@ -12,6 +13,7 @@ import {
   object,
   type Shape,
   string,
+  type TypeOf,
   tuple,
   unchecked,
 } from './shapes.ts';
@@ -76,7 +78,7 @@ export const PARAMETERS = {
 };
 
 export const snapshotStateRoute: RouteDescription = {
-  path: '/api/snapshot-state',
+  path: SNAPSHOT_STATE_ROUTE,
   id: 'getSnapshotState',
   summary: 'The snapshot that this monitor follows, and the one that it tries',
   parameters: Object.entries(PARAMETERS).map(([name, description]) => query(name, description)),
@@ -85,3 +87,11 @@ export const snapshotStateRoute: RouteDescription = {
   unavailable: [NO_PLAN],
   isOnSitePort: true,
 };
+
+export type StateRequest = { readonly [Key in keyof typeof PARAMETERS]?: string | undefined };
+
+export type SnapshotState = TypeOf<typeof snapshotState>;
+export type TrialState = NonNullable<SnapshotState['trial']>;
+export type MonitorResult = Omit<TrialState['results'][number], 'ageMs'>;
+export type FileInUse = NonNullable<SnapshotState['files']>[number];
+export type ChangedCaches = NonNullable<SnapshotState['caches']>;

@@ -10,6 +10,7 @@ import {
   type RouteDescription,
   textError,
 } from './operation.ts';
+import { HISTORY_ROUTE } from './paths.ts';
 import {
   about,
   boolean,
@@ -189,7 +190,7 @@ export const transferRoutes: readonly RouteDescription[] = [
     isOnSitePort: true,
   },
   {
-    path: '/api/history',
+    path: HISTORY_ROUTE,
     id: 'getHistory',
     summary: 'The whole history, for a monitor that has just started',
     parameters: [query('after', 'Leaves out what had ended by this time, in ms since 1970.', integer())],

@@ -18,8 +18,7 @@ import {
   statesOf,
 } from '../testing/configs.ts';
 import { httpServer } from '../testing/servers.ts';
-import type { ExtraPoll } from './extra-polls.ts';
-import { ExtraPolls } from './extra-polls.ts';
+import { type ExtraPoll, ExtraPolls } from './extra-polls.ts';
 import type { ExtraPollResult } from './verdicts/messages.ts';
 
 const edge1 = cacheName('edge-1');

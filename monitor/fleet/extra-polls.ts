@@ -5,6 +5,7 @@ import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow, systemTimers } from '../../common/time.ts';
 import { oneStep } from '../../common/work.ts';
+import type { RemotePollResult } from '../api/monitor-routes.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { LocalPolls, type PollResults } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
@@ -21,7 +22,6 @@ import type { PathTime } from '../poll/path-time.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
 import { answerFor } from './compat/opinion-answer.ts';
-import type { RemotePollResult } from './compat/opinion-format.ts';
 import type { ExtraPollResult } from './verdicts/messages.ts';
 
 /** A poll outside the schedule. */
@@ -211,7 +211,12 @@ export class ExtraPolls {
       onRetry: () => entry.onRetry?.(),
     });
     const entry: PolledCache = {
-      ...{ config, target, probe, monitored, connection, polls: new LocalPolls() },
+      config,
+      target,
+      probe,
+      monitored,
+      connection,
+      polls: new LocalPolls(),
       polledMs: Number.NEGATIVE_INFINITY,
       isRunning: false,
       finished: Promise.resolve(null),

@@ -1,7 +1,6 @@
 /** The facts in a cause that later stages act on. They never come from its text. */
 
-import type { Findings, Measurement } from './cause.ts';
-import { type Cause, HEALTHY, type PollCause } from './cause.ts';
+import { type Cause, type Findings, HEALTHY, type Measurement, type PollCause } from './cause.ts';
 import type { Explanation } from './explanation.ts';
 import { isBandwidthStat, isComputedStat } from './thresholds.ts';
 

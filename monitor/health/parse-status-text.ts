@@ -1,12 +1,10 @@
 /** Reads status texts, which is all that Go monitors, earlier releases and their stored files deliver. */
 
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
-import type { Findings } from './cause.ts';
-import { type Cause, HEALTHY, NO_CAUSE } from './cause.ts';
+import { type Cause, type Findings, HEALTHY, NO_CAUSE } from './cause.ts';
 import { type Explanation, lastKnown, seenBy, setTo, withNote } from './explanation.ts';
 import { described, measurementFor } from './findings.ts';
-import type { ErrorShares, Hold } from './hold.ts';
-import { ORDINALS } from './hold.ts';
+import { type ErrorShares, type Hold, ORDINALS } from './hold.ts';
 import { AVAILABLE, UNMEASURED } from './status-text.ts';
 
 /**

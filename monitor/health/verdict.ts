@@ -6,13 +6,13 @@ import {
   POLLING_PROTOCOLS,
   type PollingProtocol,
 } from '../../common/snapshot/polling-protocols.ts';
-import type { PollError } from './cause.ts';
 import {
   type Cause,
   HEALTHY,
   type InterfaceProblem,
   NO_CAUSE,
   type PollCause,
+  type PollError,
   type SecondOpinion,
   type ServerFinding,
 } from './cause.ts';

@@ -1,8 +1,8 @@
 import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import type { Work } from '../../common/work.ts';
+import type { Availability, CachePoint } from '../api/cache-routes.ts';
 import {
   type CacheColumns,
-  type CachePoint,
   type CacheValues,
   indexOf,
   setValues,
@@ -20,17 +20,6 @@ const SCALE: Scale = { spanMs: WEEK_MS + HOUR_MS, stepMs: HOUR_MS };
 
 /** Two monitors count the same time with this much difference. */
 const ROUNDING_MS = 2000;
-
-/** The availability of a cache in a period. Time in which it was out of service, or not watched, is left out. */
-export interface Availability {
-  /** The share of `watchedMs` in which it was available, from 0 to 1. Null if that time is 0. */
-  readonly share: number | null;
-  readonly outages: number;
-  readonly downMs: number;
-  readonly watchedMs: number;
-  /** The time in which it was in service, but no running monitor had a verdict. It may have been down. */
-  readonly unknownMs: number;
-}
 
 /** All caches in the hour that starts at `timeMs`, in 10 bytes each. Traffic and load are the peaks. */
 export interface Hour extends CacheColumns {

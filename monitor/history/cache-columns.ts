@@ -6,12 +6,6 @@ export interface CacheValues {
   readonly loadAverage: number | null;
 }
 
-export interface CachePoint extends CacheValues {
-  readonly timeMs: number;
-  /** False if the cache was unavailable at any time since the previous point. */
-  readonly isAvailable: boolean;
-}
-
 export interface CacheColumns {
   readonly timeMs: number;
   /** Sorted. Neighbours share this list as long as the set of caches stays the same. */

@@ -1,22 +1,17 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import type { Work } from '../../common/work.ts';
+import type { Availability, CachePoint } from '../api/cache-routes.ts';
+import type { Since } from '../api/shared-schemas.ts';
+import type { Change, ChangeKind } from '../api/web-ui-routes.ts';
 import { upFromOf } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { findingsOf } from '../health/findings.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
-import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
-import { type Availability, CacheHours, DAY_MS, HOUR_MS, type Hour, type Uptime } from './availability.ts';
-import type { CachePoint, CacheValues } from './cache-columns.ts';
-import {
-  type Change,
-  type ChangeKind,
-  isDispute,
-  isOutage,
-  noLongerKept,
-  type Reason,
-  reasonOf,
-} from './change.ts';
+import { type PeerState, sinceAfter } from '../peers/peer-states.ts';
+import { CacheHours, DAY_MS, HOUR_MS, type Hour, type Uptime } from './availability.ts';
+import type { CacheValues } from './cache-columns.ts';
+import { isDispute, isOutage, noLongerKept, type Reason, reasonOf } from './change.ts';
 import { ChangeLog, type LogData } from './change-log.ts';
 import { findChanges, NO_FILTER } from './incidents.ts';
 import { InheritedStates, type KnownState } from './inherited-states.ts';

@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import {
-  type ChangeKind,
-  ChangeLog,
-  MAX_CHANGES,
-  MAX_CHANGES_PER_CACHE,
-  MAX_DISPUTES,
-  type NewChange,
-} from './change-log.ts';
+import type { ChangeKind } from '../api/web-ui-routes.ts';
+import type { NewChange } from './change.ts';
+import { ChangeLog, MAX_CHANGES, MAX_CHANGES_PER_CACHE, MAX_DISPUTES } from './change-log.ts';
 import { type ChangeFilter, findChanges, groupIntoIncidents, hasWords, NO_FILTER } from './incidents.ts';
 
 const change = (name: string, kind: ChangeKind, timeMs: number, reason = 'refused'): NewChange => ({

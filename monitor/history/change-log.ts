@@ -1,19 +1,10 @@
 import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import type { Work } from '../../common/work.ts';
+import type { Change, ChangeKind } from '../api/web-ui-routes.ts';
 import type { Explanation } from '../health/explanation.ts';
-import {
-  type Change,
-  type ChangeKind,
-  isCause,
-  isDispute,
-  MAX_DETAILS,
-  MAX_REASON_LENGTH,
-  type NewChange,
-} from './change.ts';
+import { isCause, isDispute, MAX_DETAILS, MAX_REASON_LENGTH, type NewChange } from './change.ts';
 import { mergeChanges, repeats, type Watchers } from './merge-changes.ts';
 import type { Period } from './watched-time.ts';
-
-export type { Change, ChangeKind, NewChange, SubjectKind } from './change.ts';
 
 /** CDN-wide limits. Each list has its own, so that it cannot push out the others. */
 export const MAX_CHANGES = 40_000;

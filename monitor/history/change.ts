@@ -5,8 +5,6 @@ import { explained } from '../health/parse-status-text.ts';
 import { AVAILABLE, statusText } from '../health/status-text.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 
-export type { Change, ChangeKind, SubjectKind };
-
 /** A change in the state published to routers, or in the reachability of another monitor. */
 export type NewChange = Omit<Change, 'incident' | 'seenBy'>;
 

@@ -8,13 +8,13 @@ import { isJsonObject } from '../../common/json/fields.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import { fits, readCopy } from '../api/reader.ts';
 import { cause, cdnPointFields, type Explanation } from '../api/shared-schemas.ts';
-import { CHANGE_KINDS, SUBJECTS } from '../api/web-ui-routes.ts';
+import { type CdnPoint, CHANGE_KINDS, type Change, SUBJECTS } from '../api/web-ui-routes.ts';
 import type { Hour } from './availability.ts';
 import { type CacheColumns, sharedNames } from './cache-columns.ts';
 import type { HistoryData } from './cdn-history.ts';
-import { type Change, MAX_DETAILS, MAX_REASON_LENGTH } from './change.ts';
+import { MAX_DETAILS, MAX_REASON_LENGTH } from './change.ts';
 import type { KnownState } from './inherited-states.ts';
-import type { CacheSample, CdnPoint } from './trends.ts';
+import type { CacheSample } from './trends.ts';
 import type { Period } from './watched-time.ts';
 
 const VERSION = 1;

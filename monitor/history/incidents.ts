@@ -1,5 +1,5 @@
-import type { Incident } from '../api/web-ui-routes.ts';
-import { type Change, isCause, isDispute, withCause } from './change.ts';
+import type { Change, Incident } from '../api/web-ui-routes.ts';
+import { isCause, isDispute, withCause } from './change.ts';
 import type { ChangeLog } from './change-log.ts';
 
 /** Selects the changes to show. An empty string matches everything. */

@@ -1,4 +1,4 @@
-import type { Since } from '../peers/peer-states.ts';
+import type { Since } from '../api/shared-schemas.ts';
 
 /** The state of a cache or a delivery service, and its start. */
 export interface KnownState {

@@ -1,4 +1,5 @@
-import { type Change, isDispute, type NewChange } from './change.ts';
+import type { Change } from '../api/web-ui-routes.ts';
+import { isDispute, type NewChange } from './change.ts';
 import type { WatchedTime } from './watched-time.ts';
 
 /** The time that this monitor has watched, and that of the history it inherits. */

@@ -1,8 +1,8 @@
 /** Finds the caches that have failed most. */
 
 import { cacheName } from '../../common/ids.ts';
+import type { Availability } from '../api/cache-routes.ts';
 import type { FailedCache, OutagesDocument } from '../api/web-ui-routes.ts';
-import type { Availability } from './availability.ts';
 import type { Caches, CdnHistory } from './cdn-history.ts';
 import { isOutage, withCause } from './change.ts';
 

@@ -1,5 +1,7 @@
 /** Knows when a router last asked this monitor, or any that it hears. All times are monotonic. */
 
+import type { Overview } from '../api/web-ui-routes.ts';
+
 /** A client counts as a router when it asks again within this time, so a single `curl` does not. */
 const ROUTER_MS = 60_000;
 
@@ -13,14 +15,7 @@ const MAX_ADDRESSES = 1000;
 const MAX_NAMED = 5;
 const MAX_NAME_LENGTH = 253;
 
-export interface Routers {
-  /** The age of the last request, or null if none is known. */
-  readonly ageMs: number | null;
-  /** The monitor that got it. */
-  readonly monitor: string | null;
-  /** The addresses that have asked this monitor in the last 15 s. */
-  readonly addresses: { readonly count: number; readonly first: readonly string[] };
-}
+export type Routers = NonNullable<Overview['routers']>;
 
 /** The last request, as monitors pass it on. */
 export type RouterRow = readonly [monitor: string, ageMs: number];

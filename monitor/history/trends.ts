@@ -1,7 +1,8 @@
+import type { CachePoint } from '../api/cache-routes.ts';
+import type { CdnPoint } from '../api/web-ui-routes.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 import {
   type CacheColumns,
-  type CachePoint,
   type CacheValues,
   indexOf,
   setValues,
@@ -10,8 +11,6 @@ import {
 } from './cache-columns.ts';
 import { filled, merged, perStep, recent, type Scale, withNewest } from './series.ts';
 import { WEEK_MS } from './watched-time.ts';
-
-export type { CachePoint } from './cache-columns.ts';
 
 export const TREND_SPAN_MS = 6 * 3_600_000;
 
@@ -26,22 +25,6 @@ const WEEK: Scale = { spanMs: WEEK_MS, stepMs: WEEK_STEP_MS };
  * Returns the interval between per-cache points (5 bytes each). It grows with the CDN to stay within 9 MB.
  */
 export const cacheStepMs = (caches: number): number => 120_000 * Math.max(1, Math.ceil(caches / 10_000));
-
-/** The whole CDN at one time. A cache that was down at any time since the previous point counts as down. */
-export interface CdnPoint {
-  /** The time in ms since the epoch. */
-  readonly timeMs: number;
-  readonly kbps: number;
-  readonly capacityKbps: number;
-  /** The link speed of the caches that routers may use. */
-  readonly availableCapacityKbps: number;
-  /** The available caches whose traffic or capacity was unknown. The sums lack them. */
-  readonly unmeasured: number;
-  readonly available: number;
-  readonly down: number;
-  /** The traffic that the caches that routers may use can send within their limits. */
-  readonly usableKbps: number;
-}
 
 /** All caches at one time. */
 export interface CacheSample extends CacheColumns {

@@ -5,7 +5,7 @@ import { parseStatusText } from '../health/parse-status-text.ts';
 import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { combine } from './combine.ts';
-import type { PeerOpinion } from './peer-answer.ts';
+import type { PeerVerdict } from './peer-answer.ts';
 import { opinion } from './testing/answers.ts';
 
 const verdict = (flags: string): Verdict => {
@@ -13,7 +13,7 @@ const verdict = (flags: string): Verdict => {
   return { isAvailable, ipv4Available, ipv6Available, cause: parseStatusText('as seen here') };
 };
 
-const opinionsOf = (peers: readonly string[]): PeerOpinion[] => peers.map((flags) => opinion(flags));
+const opinionsOf = (peers: readonly string[]): PeerVerdict[] => peers.map((flags) => opinion(flags));
 
 const flagsOf = (verdict: Verdict | null): string => {
   if (verdict === null) return 'unknown';
@@ -93,7 +93,7 @@ describe('the status of a pessimistic verdict', () => {
   for (const [what, local, peers, status] of cases) {
     it(what, () => {
       const opinions = opinionsOf(peers);
-      const reporterOf = (opinion: PeerOpinion): string => `tm-${opinions.indexOf(opinion) + 1}`;
+      const reporterOf = (opinion: PeerVerdict): string => `tm-${opinions.indexOf(opinion) + 1}`;
       assert.equal(statusText(combine(verdict(local), opinions, 'pessimistic', reporterOf)), status);
     });
   }

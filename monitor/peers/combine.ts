@@ -1,11 +1,11 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
-import type { PeerOpinion } from './peer-answer.ts';
+import type { PeerVerdict } from './peer-answer.ts';
 import type { PeerState } from './peer-states.ts';
 
 /** Returns the name of the peer that reported an opinion, or null if it is unknown. */
-type ReporterOf = (opinion: PeerOpinion) => string | null;
+type ReporterOf = (opinion: PeerVerdict) => string | null;
 
 /**
  * Combines the local verdict with the opinions of the peers that know the cache.
@@ -21,7 +21,7 @@ type ReporterOf = (opinion: PeerOpinion) => string | null;
  */
 export function combine(
   local: Verdict | null,
-  opinions: readonly PeerOpinion[],
+  opinions: readonly PeerVerdict[],
   protocol: HealthProtocol,
   reporterOf: ReporterOf = () => null,
 ): Verdict | null {
@@ -36,7 +36,7 @@ export function combine(
 export function withOverrideCause(
   decided: Verdict,
   local: Verdict | null,
-  opinions: readonly PeerOpinion[],
+  opinions: readonly PeerVerdict[],
   reporterOf: ReporterOf,
 ): Verdict {
   if (local === null || local.isAvailable === decided.isAvailable) return decided;
@@ -49,12 +49,12 @@ export function withOverrideCause(
 }
 
 /** Returns true if the monitors disagree about the availability of the cache. */
-export function isDisputed(local: Verdict | null, opinions: readonly PeerOpinion[]): boolean {
+export function isDisputed(local: Verdict | null, opinions: readonly PeerVerdict[]): boolean {
   const first = local ?? opinions[0];
   return opinions.some(({ isAvailable }) => isAvailable !== first?.isAvailable);
 }
 
-function optimistic(local: Verdict, opinions: readonly PeerOpinion[]): Verdict {
+function optimistic(local: Verdict, opinions: readonly PeerVerdict[]): Verdict {
   if (!opinions.some(({ isAvailable }) => isAvailable)) return local;
   return {
     isAvailable: true,
@@ -64,7 +64,7 @@ function optimistic(local: Verdict, opinions: readonly PeerOpinion[]): Verdict {
   };
 }
 
-function pessimistic(local: Verdict, opinions: readonly PeerOpinion[], reporterOf: ReporterOf): Verdict {
+function pessimistic(local: Verdict, opinions: readonly PeerVerdict[], reporterOf: ReporterOf): Verdict {
   const against = local.isAvailable ? opinions.find(({ isAvailable }) => !isAvailable) : undefined;
   return {
     isAvailable: local.isAvailable && against === undefined,

@@ -11,7 +11,7 @@ import { statusText } from '../health/status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, serviceIds } from '../health/testing/builders.ts';
 import { combine } from './combine.ts';
 import { CombinedStates } from './combined-states.ts';
-import type { PeerOpinion } from './peer-answer.ts';
+import type { PeerVerdict } from './peer-answer.ts';
 import { PEERS, PeerStates, type PolledPeer } from './peer-states.ts';
 import { answered, answerOf, failed } from './testing/answers.ts';
 
@@ -292,7 +292,7 @@ it('after any history, the combined states are the same as if computed from scra
           const { name, status } = state.monitored;
           const opinions = status === 'REPORTED' ? monitor.peers.opinions(name) : [];
           const { verdict, isOverridden } = monitor.combined.get(name) ?? {};
-          const reporterOf = (opinion: PeerOpinion): string | null => monitor.peers.reporterOf(name, opinion);
+          const reporterOf = (opinion: PeerVerdict): string | null => monitor.peers.reporterOf(name, opinion);
           assert.deepEqual(verdict, combine(state.verdict, opinions, protocol, reporterOf), name);
           const overruled =
             state.verdict !== null && state.verdict.isAvailable !== (verdict?.isAvailable ?? false);

@@ -1,5 +1,6 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
+import type { Since, Stay } from '../api/shared-schemas.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { Cause } from '../health/cause.ts';
@@ -13,11 +14,8 @@ import { statusText } from '../health/status-text.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
 import { clearedText, combine, detectedText, isDisputed, withOverrideCause } from './combine.ts';
 import { KeptVerdict, Minimums, verdictIfKept } from './minimum.ts';
-import type { Stay } from './minimum-state.ts';
-import type { PeerAnswer, PeerOpinion } from './peer-answer.ts';
-import type { PeerChange, PeerStates, Since } from './peer-states.ts';
-
-export type { Since } from './peer-states.ts';
+import type { PeerAnswer, PeerVerdict } from './peer-answer.ts';
+import type { PeerChange, PeerStates } from './peer-states.ts';
 
 /** The window and the upper limit of `recentChanges`. */
 const RECENT_MS = 15 * 60_000;
@@ -257,7 +255,7 @@ export class CombinedStates {
     const opinions = isInService ? this.#peers.opinions(name) : [];
     // In distributed mode, the rule has counted the polls of the peers already.
     const [base, counted] = state.decided === null ? [local, opinions] : [state.decided, []];
-    const reporterOf = (opinion: PeerOpinion): string | null => this.#peers.reporterOf(name, opinion);
+    const reporterOf = (opinion: PeerVerdict): string | null => this.#peers.reporterOf(name, opinion);
     const agreed =
       state.decided === null
         ? combine(local, opinions, this.#protocol, reporterOf)

@@ -8,8 +8,6 @@ const RELAPSE_MS = 120_000;
 const RELAPSES = 2;
 const STAY_MS = 300_000;
 
-export type { Stay };
-
 /** Returns the valid stays in a member of another monitor's response. */
 export const readStays = (value: unknown): readonly Stay[] =>
   (Array.isArray(value) ? value : []).filter((row) => fits(stay, row));

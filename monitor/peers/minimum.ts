@@ -2,6 +2,7 @@
 
 import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import type { Stay } from '../api/shared-schemas.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import { explain } from '../health/explain.ts';
 import { described, findingsOf } from '../health/findings.ts';
@@ -11,8 +12,8 @@ import { despiteOverload, hasSameFamilies, isOverload } from '../health/overload
 import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { combine } from './combine.ts';
-import { MinimumState, type Stay } from './minimum-state.ts';
-import type { PeerOpinion } from './peer-answer.ts';
+import { MinimumState } from './minimum-state.ts';
+import type { PeerVerdict } from './peer-answer.ts';
 
 /** A cache as the rule sees it. */
 export interface Member {
@@ -30,7 +31,7 @@ export interface Member {
 export function verdictIfKept(
   { monitored, agreed }: Omit<Member, 'ifKept'>,
   local: Verdict | null,
-  opinions: readonly PeerOpinion[],
+  opinions: readonly PeerVerdict[],
   protocol: HealthProtocol,
 ): Verdict | null {
   const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};

@@ -5,6 +5,7 @@ import { getOrCreate } from '../../common/maps.ts';
 import { finish } from '../../common/work.ts';
 import { findings } from '../api/observations-route.ts';
 import { fits } from '../api/reader.ts';
+import type { Stay } from '../api/shared-schemas.ts';
 import { type Cause, HEALTHY } from '../health/cause.ts';
 import { receivedCause } from '../health/explain.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
@@ -13,17 +14,17 @@ import type { Verdict } from '../health/verdict.ts';
 import { readJsonObject, readLargeJsonObject } from '../parse/json-value.ts';
 import { PayloadFields } from '../parse/payload-fields.ts';
 import { quotable, typeName, Unreadable, withPrefix } from '../parse/unreadable.ts';
-import { readStays, type Stay } from './minimum-state.ts';
+import { readStays } from './minimum-state.ts';
 
 /** A peer's verdict on one cache. */
-export interface PeerOpinion extends Verdict {
+export interface PeerVerdict extends Verdict {
   /** Milliseconds since the epoch, or null if the cache was never polled. */
   readonly lastPollMs: number | null;
 }
 
 /** Another monitor's response to `/publish/CrStates`. */
 export interface PeerAnswer {
-  readonly caches: ReadonlyMap<CacheName, PeerOpinion>;
+  readonly caches: ReadonlyMap<CacheName, PeerVerdict>;
   /** The availability of each delivery service. */
   readonly deliveryServices: ReadonlyMap<DeliveryServiceId, boolean>;
   /** Absent if there are none. */
@@ -49,7 +50,7 @@ export function readPeerAnswer(body: Buffer, wallMs = 0): PeerAnswer {
     ? readJsonObject(body.toString(), body)
     : finish(readLargeJsonObject(body, MAX_VALUES));
   const document = new PayloadFields(object);
-  const caches = new Map<CacheName, PeerOpinion>();
+  const caches = new Map<CacheName, PeerVerdict>();
   const causes = new Map<string, Cause>();
   // Most caches have one of a few texts, and share its cause.
   const causeOf = (text: string): Cause => getOrCreate(causes, text, () => parseStatusText(text, wallMs));
@@ -77,7 +78,7 @@ function readEntry<T>(place: string, name: string, value: unknown, read: (entry:
   }
 }
 
-const readOpinion = (entry: PayloadFields, causeOf: (text: string) => Cause): PeerOpinion => ({
+const readOpinion = (entry: PayloadFields, causeOf: (text: string) => Cause): PeerVerdict => ({
   isAvailable: entry.boolean('isAvailable'),
   ipv4Available: entry.boolean('ipv4Available'),
   ipv6Available: entry.boolean('ipv6Available'),

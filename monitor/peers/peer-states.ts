@@ -3,7 +3,7 @@ import type { Since } from '../api/shared-schemas.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
 import { isOverload, isUnmeasured } from '../health/overload.ts';
 import { statusText } from '../health/status-text.ts';
-import { NO_ANSWER, type PeerAnswer, type PeerOpinion } from './peer-answer.ts';
+import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from './peer-answer.ts';
 
 /** A finished poll of a peer, with its parsed response. */
 export interface PolledPeer<Name extends string> {
@@ -157,9 +157,9 @@ export class PeerStates<Name extends string> {
   }
 
   /** Returns the opinions of the available peers that know the cache. */
-  opinions(name: CacheName): readonly PeerOpinion[] {
+  opinions(name: CacheName): readonly PeerVerdict[] {
     if (this.#available.length === 0) return NO_OPINIONS;
-    const opinions: PeerOpinion[] = [];
+    const opinions: PeerVerdict[] = [];
     for (const { answer } of this.#available) {
       const opinion = answer.caches.get(name);
       if (opinion !== undefined) opinions.push(opinion);
@@ -168,7 +168,7 @@ export class PeerStates<Name extends string> {
   }
 
   /** Returns the peer that gave one of the cache's `opinions`, or null if none did. */
-  reporterOf(name: CacheName, opinion: PeerOpinion): Name | null {
+  reporterOf(name: CacheName, opinion: PeerVerdict): Name | null {
     return this.#available.find(({ answer }) => answer.caches.get(name) === opinion)?.name ?? null;
   }
 
@@ -230,7 +230,7 @@ export class PeerStates<Name extends string> {
   }
 }
 
-const NO_OPINIONS: readonly PeerOpinion[] = [];
+const NO_OPINIONS: readonly PeerVerdict[] = [];
 
 const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
   name,
@@ -264,7 +264,7 @@ function changeOf(before: PeerAnswer, now: PeerAnswer): PeerChange {
 }
 
 /** Returns true if two opinions have the same effect. The cause matters only if the cache is down or overloaded. */
-const sameOpinion = (a: PeerOpinion, b: PeerOpinion): boolean =>
+const sameOpinion = (a: PeerVerdict, b: PeerVerdict): boolean =>
   a.isAvailable === b.isAvailable &&
   a.ipv4Available === b.ipv4Available &&
   a.ipv6Available === b.ipv6Available &&
@@ -288,8 +288,6 @@ function differing<K, V>(
   if (kept < before.size) for (const key of before.keys()) if (!now.has(key)) keys.push(key);
   return keys;
 }
-
-export type { Since };
 
 /** Updates a `Since` after an observation. `before` is null for the first one. */
 export function sinceAfter(before: Since | null, hasChanged: boolean, timeMs: number): Since {

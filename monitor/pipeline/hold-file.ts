@@ -4,8 +4,7 @@ import { type CacheName, cacheName } from '../../common/ids.ts';
 import { Fields } from '../../common/json/fields.ts';
 import { codeOf, type Log, messageOf } from '../../common/log.ts';
 import type { CacheState } from '../health/cache-state.ts';
-import type { Hold } from '../health/hold.ts';
-import { errorsText } from '../health/hold.ts';
+import { errorsText, type Hold } from '../health/hold.ts';
 import { sharesIn } from '../health/parse-status-text.ts';
 
 export type Holds = ReadonlyMap<CacheName, Hold>;

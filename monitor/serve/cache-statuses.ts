@@ -1,8 +1,7 @@
 import type { NetworkInterface } from '../../common/snapshot/monitoring.ts';
 import type { CacheStatus } from '../api/go-routes.ts';
 import type { CacheValues } from '../fleet/values/cache-values.ts';
-import type { CacheState } from '../health/cache-state.ts';
-import { judgedBy } from '../health/cache-state.ts';
+import { type CacheState, judgedBy } from '../health/cache-state.ts';
 import { type Cause, NO_CAUSE } from '../health/cause.ts';
 import { float64, int64 } from '../health/go-numbers.ts';
 import { statusText } from '../health/status-text.ts';

@@ -1,11 +1,11 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
+import type { Stay } from '../api/shared-schemas.ts';
 import type { Cause } from '../health/cause.ts';
 import { explain, type SentFindings } from '../health/explain.ts';
 import { findingsOf } from '../health/findings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
-import type { Stay } from '../peers/minimum-state.ts';
 import { htmlSafeString, rfc3339 } from './http/json-text.ts';
 
 /** The published state of one cache. */

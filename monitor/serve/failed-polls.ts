@@ -1,7 +1,7 @@
 import { plural } from '../../common/message-text.ts';
-import { oneLine } from '../fleet/links/certificate.ts';
 import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
 import { shortError } from '../health/parse-status-text.ts';
+import { oneLine } from '../history/causes/texts.ts';
 
 const MAX_CAUSES = 2;
 const MAX_CAUSE_LENGTH = 45;

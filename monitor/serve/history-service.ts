@@ -1,10 +1,14 @@
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
-import { HISTORY_ROUTE, HistoryKeeper, type KeeperOptions } from '../history/recording/keeper.ts';
-import { HistoryRecorder, TICK_MS } from './history-recorder.ts';
+import { HISTORY_ROUTE } from '../api/paths.ts';
+import { HistoryKeeper, type KeeperOptions } from '../history/recording/keeper.ts';
+import { HistoryRecorder, type RecorderSource, TICK_MS } from '../history/recording/recorder.ts';
+import { shownValues } from './cache-values.ts';
+import { failedPolls } from './failed-polls.ts';
 import type { Route } from './http/app.ts';
 import { textError } from './http/reply.ts';
 import type { Served } from './served.ts';
+import { usageOf } from './usage.ts';
 
 /** A slow disk delays the end of the process by at most this long. */
 const MAX_STOP_MS = 5000;
@@ -34,7 +38,13 @@ export class HistoryService {
       log,
       now: Date.now,
     });
-    const recorder = new HistoryRecorder(served, log);
+    const source: RecorderSource = {
+      ...served,
+      failedPolls: () => failedPolls(served.states.sorted),
+      valuesOf: ({ state }) => shownValues(served, state),
+      usage: () => usageOf(served),
+    };
+    const recorder = new HistoryRecorder(source, log);
     const tick = async (): Promise<void> => {
       recorder.record(Date.now(), monotonicNow());
       await this.#keeper.tick(monotonicNow());

@@ -2,8 +2,7 @@ import { cachegroupsWithoutBackup } from '../../common/assignment/without-backup
 import type { CacheName, GroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
 import type { GroupMember, MonitorGroup, MonitorGroups } from '../api/operations-routes.ts';
-import type { CacheState } from '../health/cache-state.ts';
-import { isPolledLocally } from '../health/cache-state.ts';
+import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
 import type { PeerContact } from '../peers/peer-states.ts';
 import { withShortError } from './failed-polls.ts';

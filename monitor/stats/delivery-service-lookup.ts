@@ -7,8 +7,6 @@ import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { counters } from '../api/shared-schemas.ts';
 import { detached } from './history/entries.ts';
 
-export { counters };
-
 const counterIndexes: ReadonlyMap<string, number> = new Map(counters.map((name, index) => [name, index]));
 
 /** The maximum length of a DNS name. Longer strings are never matched against a regex. */

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName } from '../../common/ids.ts';
-import { RECENT_POLLS, type RecentPoll, RecentPolls } from './recent-polls.ts';
+import { RECENT_POLLS } from '../api/shared-schemas.ts';
+import { type RecentPoll, RecentPolls } from './recent-polls.ts';
 
 const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
 const edge = cacheName('edge-1');

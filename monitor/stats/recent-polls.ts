@@ -16,8 +16,6 @@ export interface RecentPoll {
   readonly durationMs: number;
 }
 
-export { RECENT_POLLS };
-
 /** Time, kbps and load average take four bytes each. The duration and both flags share two. */
 const POINT_BYTES = 14;
 const AVAILABLE = 0x8000;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { finish } from '../../common/work.ts';
-import { counters, DeliveryServiceLookup } from './delivery-service-lookup.ts';
+import { counters } from '../api/shared-schemas.ts';
+import { DeliveryServiceLookup } from './delivery-service-lookup.ts';
 import { CacheHistory } from './history/cache-history.ts';
 import { StatLayouts } from './history/stat-layout.ts';
 import { sampleOf, serviceWith } from './testing/samples.ts';

@@ -1,9 +1,10 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { finish, type Work } from '../../common/work.ts';
+import { counters } from '../api/shared-schemas.ts';
 import type { ResponseCounts } from '../health/error-window.ts';
 import { fastestInterfaceKbps } from '../health/sample-values.ts';
 import type { Sample } from '../parse/sample.ts';
-import { counters, type DeliveryServiceLookup } from './delivery-service-lookup.ts';
+import type { DeliveryServiceLookup } from './delivery-service-lookup.ts';
 import type { CacheHistory } from './history/cache-history.ts';
 import type { HistoryValue } from './history/entries.ts';
 import type { StatLayout } from './history/stat-layout.ts';

@@ -3,14 +3,12 @@ import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cacheName, groupName, monitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import type { OlderMonitorsOptions } from '../fleet/compat/older-monitors.ts';
-import { OlderMonitors } from '../fleet/compat/older-monitors.ts';
+import { OlderMonitors, type OlderMonitorsOptions } from '../fleet/compat/older-monitors.ts';
 import { ReportExchange } from '../fleet/reports/report-exchange.ts';
-import type { Actors } from '../fleet/verdict-loop.ts';
-import { VerdictLoop } from '../fleet/verdict-loop.ts';
+import { type Actors, VerdictLoop } from '../fleet/verdict-loop.ts';
 import { StateMachine } from '../fleet/verdicts/state-machine.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
-import { planMonitoring } from '../plan.ts';
+import { planMonitoring } from '../planning/plan.ts';
 import { cacheServer, StatesWithoutPeers, sample, settings, snapshotOf } from './configs.ts';
 
 const ignore = (): void => {};

@@ -9,11 +9,11 @@ import {
 } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { finish } from '../../common/work.ts';
+import { counters } from '../api/shared-schemas.ts';
 import { reportDocument } from '../fleet/statistics/statistics-format.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { parseQuery } from '../serve/http/url.ts';
 import { groupStatistics } from '../serve/statistics/group-statistics.ts';
-import { counters } from '../stats/delivery-service-lookup.ts';
 import { Statistics } from '../stats/statistics.ts';
 import { measuring } from '../stats/testing/measured.ts';
 import { monitoredWith, sampleOf, stateWith } from '../stats/testing/samples.ts';

@@ -2,8 +2,13 @@ import type { CacheName } from '../../ids.ts';
 import { someNames } from '../../message-text.ts';
 import { newNames } from '../cache-identity.ts';
 import { pollingProblem } from '../cache-probes.ts';
-import type { Snapshot } from '../monitoring.ts';
-import { type CacheServer, type CrConfig, type MonitoringConfig, parseServerStatus } from '../monitoring.ts';
+import {
+  type CacheServer,
+  type CrConfig,
+  type MonitoringConfig,
+  parseServerStatus,
+  type Snapshot,
+} from '../monitoring.ts';
 import type { PollingProtocol } from '../polling-protocols.ts';
 
 /**

@@ -13,8 +13,8 @@ import { cdnFileName, type Settings, shortHostname } from '../../config/settings
 import { type AssignmentState, MissingAssignmentError } from '../../fleet/plans/group-plan.ts';
 import type { Plan } from '../../fleet/plans/plan.ts';
 import { familiesOfHost } from '../../pipeline/host-families.ts';
-import { parameterWarnings } from '../../pipeline/parameter-warnings.ts';
-import { planMonitoring } from '../../plan.ts';
+import { parameterWarnings } from '../../planning/parameter-warnings.ts';
+import { planMonitoring } from '../../planning/plan.ts';
 import { DeliveryServiceLookup, deliveryServiceHosts } from '../../stats/delivery-service-lookup.ts';
 import { checkAssignment } from './assignment.ts';
 import { checkCaches } from './caches.ts';

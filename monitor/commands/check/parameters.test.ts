@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { CACHE_PARAMETERS, MONITOR_PARAMETERS } from '../../../common/snapshot/parameters.ts';
 import { parseThreshold } from '../../../common/snapshot/thresholds.ts';
 import { planHealth } from '../../pipeline/cache-plan.ts';
-import { parameterWarnings } from '../../pipeline/parameter-warnings.ts';
+import { parameterWarnings } from '../../planning/parameter-warnings.ts';
 import {
   type ConfigParts,
   cacheServer,

@@ -7,7 +7,7 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { checkedStat, rawStat, whyUnchecked } from '../../health/thresholds.ts';
 import type { Vitals } from '../../health/vitals.ts';
 import type { PayloadStats } from '../../parse/sample.ts';
-import { meantStatistic } from '../../pipeline/parameter-warnings.ts';
+import { meantStatistic } from '../../planning/parameter-warnings.ts';
 
 /** One threshold of one profile. */
 interface Usage {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { deliveryServiceId, monitorName, profileName } from '../../../common/ids.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
-import { planMonitoring } from '../../plan.ts';
+import { planMonitoring } from '../../planning/plan.ts';
 import { cacheServer, profile, settings, snapshotOf } from '../../testing/configs.ts';
 import { MonitorFolder } from '../../testing/monitor-child.ts';
 import { assertFindings, check, smallCdn } from './testing/checking.ts';

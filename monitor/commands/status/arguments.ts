@@ -3,7 +3,7 @@ import { messageOf } from '../../../common/log.ts';
 import type { Program } from '../../../common/program-info.ts';
 import { standardUrl, withoutCredentials } from '../../../common/url-credentials.ts';
 import { FLAGS, STATES } from './cache-rows.ts';
-import { EXIT, StatusError } from './exit-codes.ts';
+import { CommandError, EXIT } from './exit-codes.ts';
 
 export interface StatusOptions {
   /** Null asks for the whole CDN. */
@@ -47,9 +47,9 @@ Exit status: 0 no cache shown is down, 1 one is down (out of service does not co
 unknown name, 3 no usable answer from the monitor, 4 the monitor is not ready. See docs/status.md.`,
 };
 
-const usageError = (problem: string): StatusError => new StatusError(EXIT.usage, `${problem}; see --help`);
+const usageError = (problem: string): CommandError => new CommandError(EXIT.usage, `${problem}; see --help`);
 
-/** Parses the arguments after `status`. @throws {StatusError} naming the argument and what it must be */
+/** Parses the arguments after `status`. @throws {CommandError} naming the argument and what it must be */
 export function parseStatusArguments(args: readonly string[]): StatusOptions {
   const { values, positionals } = split(args);
   const [cache = null, extra] = positionals;

@@ -1,7 +1,7 @@
 /** Collects what `status CACHE` shows. `--json` prints the report, so its members are public. */
 
+import type { Availability } from '../../api/cache-routes.ts';
 import { explained } from '../../health/parse-status-text.ts';
-import type { Availability } from '../../history/availability.ts';
 import { causeText } from '../../ui/page/reasons.ts';
 import type {
   CacheDetail,
@@ -15,8 +15,8 @@ import type {
 } from '../../ui/page/types.ts';
 import { type CacheStatus, readCaches } from './cache-rows.ts';
 import { type MonitorStatus, readMonitor, readTable } from './cdn-report.ts';
-import { EXIT, StatusError } from './exit-codes.ts';
-import type { MonitorClient } from './monitor-client.ts';
+import { CommandError, EXIT } from './exit-codes.ts';
+import type { StatusClient } from './status-client.ts';
 import { suggest } from './suggestions.ts';
 
 const MAX_POLLS = 10;
@@ -51,8 +51,8 @@ export interface CacheReport {
 type Added = 'familyFailures' | 'limits' | 'peers' | 'polledBy' | 'pollerError' | 'pollerVerdicts';
 type Detail = Omit<CacheDetail, Added> & Partial<CacheDetail>;
 
-/** @throws {StatusError} if the monitor does not answer, or the cache does not exist */
-export async function readCacheReport(client: MonitorClient, given: string): Promise<CacheReport> {
+/** @throws {CommandError} if the monitor does not answer, or the cache does not exist */
+export async function readCacheReport(client: StatusClient, given: string): Promise<CacheReport> {
   const { monitor, groups } = await readMonitor(client);
   const { row, table } = await findCache(client, given, monitor);
   const name = encodeURIComponent(row.name);
@@ -108,7 +108,7 @@ function withAdvice(
 
 /** Letter case counts only if it tells two caches apart. */
 async function findCache(
-  client: MonitorClient,
+  client: StatusClient,
   given: string,
   { name, cdn, notReady }: MonitorStatus,
 ): Promise<{ row: CacheStatus; table: CacheTableDocument }> {
@@ -120,7 +120,7 @@ async function findCache(
   if (found !== undefined) return { row: found, table };
   const names = (await readTable(client)).map((row) => row.name);
   if (names.length === 0 && notReady !== null)
-    throw new StatusError(
+    throw new CommandError(
       EXIT.notReady,
       `monitor ${name} is not ready, and knows no caches yet: ${notReady}`,
     );
@@ -129,7 +129,7 @@ async function findCache(
     names,
     '--all lists the caches, and a new one needs a snapshot in Traffic Ops, or a line in the CDN file',
   );
-  throw new StatusError(EXIT.usage, `CDN ${cdn} has no cache "${given}"; ${advice}`);
+  throw new CommandError(EXIT.usage, `CDN ${cdn} has no cache "${given}"; ${advice}`);
 }
 
 /** Lists each monitor once. What the poller says itself takes precedence over what its peers have heard from it. */

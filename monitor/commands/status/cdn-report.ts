@@ -3,8 +3,8 @@ import type { Routers } from '../../history/router-activity.ts';
 import type { CacheTableDocument, MonitorGroups, Overview } from '../../ui/page/types.ts';
 import type { StatusOptions } from './arguments.ts';
 import { type CacheStatus, FLAGS, type Flag, readCaches, STATES, type State } from './cache-rows.ts';
-import { EXIT, StatusError } from './exit-codes.ts';
-import type { MonitorClient } from './monitor-client.ts';
+import { CommandError, EXIT } from './exit-codes.ts';
+import type { StatusClient } from './status-client.ts';
 import { suggest } from './suggestions.ts';
 
 /** The monitor that answers. */
@@ -31,7 +31,7 @@ export interface CdnReport {
 
 /** Reads the state of the monitor itself, and its view of the other monitors. */
 export async function readMonitor(
-  client: MonitorClient,
+  client: StatusClient,
 ): Promise<{ monitor: MonitorStatus; groups: MonitorGroups }> {
   const overview = await client.read<Overview>('api/overview', 'closedBecause');
   const groups = await client.read<MonitorGroups>('api/monitor-groups?brief', 'groups');
@@ -66,12 +66,12 @@ export async function readMonitor(
 }
 
 /** Reads the table of caches. Earlier releases ignore the query. */
-export const readTable = async (client: MonitorClient, query = ''): Promise<readonly CacheStatus[]> =>
+export const readTable = async (client: StatusClient, query = ''): Promise<readonly CacheStatus[]> =>
   readCaches(await client.read<CacheTableDocument>(`api/caches${query}`, 'rows'));
 
-/** @throws {StatusError} if the monitor does not answer, or a cachegroup does not exist */
+/** @throws {CommandError} if the monitor does not answer, or a cachegroup does not exist */
 export async function readCdnReport(
-  client: MonitorClient,
+  client: StatusClient,
   { cachegroups, states }: Pick<StatusOptions, 'cachegroups' | 'states'>,
 ): Promise<CdnReport> {
   const { monitor } = await readMonitor(client);
@@ -106,7 +106,7 @@ function inCachegroups(
   const known = [...new Set(caches.map(({ cachegroup }) => cachegroup))];
   const missing = names.find((name) => !known.some((one) => one.toLowerCase() === name.toLowerCase()));
   if (missing !== undefined)
-    throw new StatusError(
+    throw new CommandError(
       EXIT.usage,
       `CDN ${cdn} has no caches in a cachegroup "${missing}"; ${suggest(missing, known, '--all lists the caches with their cachegroups')}`,
     );

@@ -4,7 +4,7 @@ export const EXIT = { ok: 0, down: 1, usage: 2, noAnswer: 3, notReady: 4 } as co
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /** Ends the command with a message for the user. */
-export class StatusError extends Error {
+export class CommandError extends Error {
   readonly exitCode: ExitCode;
 
   constructor(exitCode: ExitCode, message: string) {

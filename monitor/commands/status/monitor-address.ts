@@ -9,7 +9,7 @@ import { certificatesIn } from '../../../common/pem.ts';
 import { parseOpsSettings } from '../../config/ops-settings.ts';
 import { readText } from '../../config/text-file.ts';
 import type { StatusOptions } from './arguments.ts';
-import { EXIT, StatusError } from './exit-codes.ts';
+import { CommandError, EXIT } from './exit-codes.ts';
 
 export interface MonitorAddress {
   /** Ends with a slash, and may hold credentials. */
@@ -32,7 +32,7 @@ const USUAL_PLACES: Places = {
   files: ['/etc/traffic-monitor/traffic_ops.cfg', '/opt/traffic_monitor/conf/traffic_ops.cfg'],
 };
 
-/** Returns `--url`, or the listener of the local monitor. @throws {StatusError} if it cannot find one */
+/** Returns `--url`, or the listener of the local monitor. @throws {CommandError} if it cannot find one */
 export async function findMonitor(
   { url, opsCfg, caFile }: Pick<StatusOptions, 'url' | 'opsCfg' | 'caFile'>,
   places: Places = USUAL_PLACES,
@@ -41,7 +41,7 @@ export async function findMonitor(
   if (url !== null) return { url, ca, foundIn: null };
   const file = opsCfg ?? (await opsCfgOfProcess(places.firstProcess)) ?? places.files.find(mayExist);
   if (file === undefined)
-    throw new StatusError(
+    throw new CommandError(
       EXIT.usage,
       `found no local monitor: ${places.files.join(' and ')} do not exist; use --url URL or --opsCfg FILE`,
     );
@@ -95,7 +95,7 @@ async function readListener(file: string) {
       (error as NodeJS.ErrnoException).code === 'EACCES'
         ? 'run this with sudo, or use --url URL'
         : 'use --url URL';
-    throw new StatusError(
+    throw new CommandError(
       EXIT.usage,
       `cannot find the monitor's port in ${file}: ${messageOf(error)}; ${advice}`,
     );
@@ -108,7 +108,7 @@ async function readCertificates(file: string, origin: string): Promise<string> {
     certificatesIn(pem);
     return pem;
   } catch (error) {
-    throw new StatusError(
+    throw new CommandError(
       EXIT.usage,
       `cannot use ${file} (${origin}): ${messageOf(error)}; give --ca a readable PEM file`,
     );

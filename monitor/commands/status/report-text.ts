@@ -1,5 +1,6 @@
 /** Writes the reports as lines for people. Scripts use `--json`, so the layout may change. */
-import type { Availability } from '../../history/availability.ts';
+
+import type { Availability } from '../../api/cache-routes.ts';
 import { shareText } from '../../ui/page/format.ts';
 import { routersTile } from '../../ui/page/routers.ts';
 import type { Limit } from '../../ui/page/types.ts';

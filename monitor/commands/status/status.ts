@@ -6,10 +6,10 @@ import { parseStatusArguments, STATUS, type StatusOptions } from './arguments.ts
 import { readCacheReport } from './cache-report.ts';
 import type { CacheStatus } from './cache-rows.ts';
 import { type MonitorStatus, readCdnReport } from './cdn-report.ts';
-import { EXIT, type ExitCode, StatusError } from './exit-codes.ts';
+import { CommandError, EXIT, type ExitCode } from './exit-codes.ts';
 import { findMonitor } from './monitor-address.ts';
-import { MonitorClient } from './monitor-client.ts';
 import { cacheLines, cdnLines } from './report-text.ts';
+import { StatusClient } from './status-client.ts';
 import { printable } from './terminal.ts';
 
 export interface Outcome {
@@ -41,13 +41,13 @@ export async function askStatus(args: readonly string[]): Promise<Outcome> {
   try {
     const options = parseStatusArguments(args);
     timer = setTimeout(() => ended.abort(), options.timeoutMs);
-    const client = new MonitorClient(await findMonitor(options), ended.signal);
+    const client = new StatusClient(await findMonitor(options), ended.signal);
     const { report, lines, caches } = await collect(client, options);
     const stdout = textOf(options.isJson ? JSON.stringify(report, null, 2).split('\n') : lines());
     return { exitCode: exitCodeOf(report.monitor, caches), stdout, stderr: '' };
   } catch (error) {
     const { exitCode, message } =
-      error instanceof StatusError
+      error instanceof CommandError
         ? error
         : {
             exitCode: EXIT.noAnswer,
@@ -60,7 +60,7 @@ export async function askStatus(args: readonly string[]): Promise<Outcome> {
   }
 }
 
-async function collect(client: MonitorClient, options: StatusOptions) {
+async function collect(client: StatusClient, options: StatusOptions) {
   if (options.cache === null) {
     const report = await readCdnReport(client, options);
     return { report, caches: report.caches, lines: () => cdnLines(report, options.cachegroups) };

@@ -1,17 +1,13 @@
 /** Formats text for a terminal. Names and reasons come from caches and Traffic Ops, so none of it is trusted. */
+
+import { unicodeEscaped } from '../../../common/log.ts';
 import type { Since } from '../../ui/page/types.ts';
 
 /** Control codes, line breaks, and invisible characters such as those that reverse the text. */
 const UNSAFE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /** Replaces unsafe characters with escapes. They are those of JSON, so a line of JSON keeps its meaning. */
-export const printable = (line: string): string =>
-  line.replace(UNSAFE, (found) =>
-    found
-      .split('')
-      .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
-      .join(''),
-  );
+export const printable = (line: string): string => line.replace(UNSAFE, unicodeEscaped);
 
 /** One long cell must not widen thousands of rows. */
 const MAX_PADDED_WIDTH = 64;

@@ -1,15 +1,13 @@
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
-import { withNamesHere } from '../../peers/other-snapshots.ts';
+import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.ts';
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
 import type { Address, ObservedCache } from '../verdicts/address.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Observed } from '../verdicts/messages.ts';
 import type { Observer } from '../verdicts/observation.ts';
-import type { WantedOpinion } from '../verdicts/opinion-queue.ts';
-import { OpinionQueue } from '../verdicts/opinion-queue.ts';
+import { OpinionQueue, type WantedOpinion } from '../verdicts/opinion-queue.ts';
 import { OlderVerdicts } from './older-verdicts.ts';
 import type { OpinionClient } from './opinion-client.ts';
 

@@ -1,10 +1,9 @@
-import type { GroupName } from '../../../common/ids.ts';
-import { groupName } from '../../../common/ids.ts';
+import { type GroupName, groupName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { Cause } from '../../health/cause.ts';
-import { HEALTHY } from '../../health/cause.ts';
-import type { SentFindings } from '../../health/explain.ts';
-import { receivedCause } from '../../health/explain.ts';
+import type { RemotePollResult } from '../../api/monitor-routes.ts';
+import { type Cause, HEALTHY } from '../../health/cause.ts';
+import { receivedCause, type SentFindings } from '../../health/explain.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { fetchErrorIn, isAdminDown, parseStatusText } from '../../health/parse-status-text.ts';
@@ -14,9 +13,7 @@ import type { Address, ObservedCache } from '../verdicts/address.ts';
 import { FAMILIES } from '../verdicts/families.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Observed } from '../verdicts/messages.ts';
-import type { Observation, Observer } from '../verdicts/observation.ts';
-import { NEVER } from '../verdicts/observation.ts';
-import type { RemotePollResult } from './opinion-format.ts';
+import { NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
 
 type OlderPoll = Pick<Observation, 'observer' | 'verdict' | 'lastPollMs' | 'atMs'>;
 
@@ -47,9 +44,8 @@ export class OlderVerdicts {
     const isForeignStatus =
       isAdminDown(text) && status === 'REPORTED' && !this.#known.isOwner(observer, cache);
     if (isLastState || isForeignStatus) return [];
-    const polled = this.#families.get(observer) ?? new Set<Family>();
-    for (const family of FAMILIES)
-      if (isUpOver(verdict, family)) this.#families.set(observer, polled.add(family));
+    const polled = getOrCreate(this.#families, observer, () => new Set());
+    for (const family of FAMILIES) if (isUpOver(verdict, family)) polled.add(family);
     const usual = FAMILIES.filter((family) => polled.has(family) && (family === 'ipv4' ? hasIpv4 : hasIpv6));
     return (usual.length > 0 ? usual : cache.families.slice(0, 1)).flatMap((family) => {
       const as = (result: Observation['result']): Observed =>
@@ -130,6 +126,7 @@ function observed(
     isScheduled,
     isUndated: true,
     isVerdict: isScheduled,
+    error: result === 'failed' ? fetchErrorIn(statusText(verdict)) : null,
     isConfirmed: isScheduled && !isUpOver(verdict, family),
     atMs,
     sinceMs: result === 'healthy' ? null : before?.result === result ? before.sinceMs : atMs,

@@ -1,10 +1,9 @@
+import type { RemotePollResult } from '../../api/monitor-routes.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { reasonText } from '../../health/status-text.ts';
-import type { PollEvaluation } from '../../health/verdict.ts';
-import { checkPoll, isGood } from '../../health/verdict.ts';
+import { checkPoll, isGood, type PollEvaluation } from '../../health/verdict.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
 import { isNetworkFailure } from '../../poll/fetch-failure.ts';
-import type { RemotePollResult } from './opinion-format.ts';
 
 /** Returns the result of a poll that an older monitor has requested. */
 export function answerFor(

@@ -2,17 +2,15 @@ import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
+import { type RemotePollResult, secondOpinion } from '../../api/monitor-routes.ts';
+import { SECOND_OPINION_ROUTE } from '../../api/paths.ts';
+import { readCopy } from '../../api/reader.ts';
+import { readJsonObject } from '../../parse/json-value.ts';
 import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
 import { DeadlineError } from '../../poll/fetch-failure.ts';
 import type { Links, Member } from '../links/links.ts';
 import { isUnknownRoute } from '../links/monitor-client.ts';
 import { REQUEST_MS } from '../verdicts/timing.ts';
-import {
-  type RemotePollResult,
-  readRemotePollResult,
-  SECOND_OPINION_ROUTE,
-  secondOpinionPath,
-} from './opinion-format.ts';
 
 export interface OpinionClientOptions {
   readonly links: Links;
@@ -62,9 +60,9 @@ export class OpinionClient {
     for (const { name, url } of inTurn) {
       try {
         const limits = { timeoutMs: endMs - monotonicNow(), maxBytes: MAX_BYTES };
-        return readRemotePollResult(
-          await client.text(url + secondOpinionPath(cache, family, timeoutMs), limits),
-        );
+        const query = `cache=${encodeURIComponent(cache)}&family=${family}&timeoutMs=${timeoutMs}`;
+        const text = await client.text(`${url}${SECOND_OPINION_ROUTE}?${query}`, limits);
+        return readCopy(secondOpinion, readJsonObject(text));
       } catch (error) {
         if (error instanceof DeadlineError) {
           this.#lateMs.set(name, monotonicNow());

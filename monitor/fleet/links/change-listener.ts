@@ -1,6 +1,7 @@
 import { backoffDelay } from '../../../common/backoff.ts';
 import type { HttpClient } from '../../../common/http/client.ts';
 import { monotonicClock } from '../../../common/time.ts';
+import { NEWS_ROUTE } from '../../api/paths.ts';
 import { secureUrl } from '../../poll/redirect.ts';
 
 /** The other monitor sends something every 15 s, so a connection that is silent for this long is dead. */
@@ -33,7 +34,7 @@ export const changeListeners =
   (userAgent: string, clientFor: (url: string) => Pick<HttpClient, 'get'>, onNews?: OnNews): Listen =>
   (url, onChange) =>
     new ChangeListener({
-      url: new URL('/api/verdict-news', url).href,
+      url: new URL(NEWS_ROUTE, url).href,
       userAgent,
       onChange,
       onNews,

@@ -3,7 +3,7 @@ import type { AssignedGroup } from '../../../common/assignment/document.ts';
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import type { SitePem } from './certificate.ts';
 import { MemberRotation } from './member-rotation.ts';
 import { MissingRoutes } from './missing-routes.ts';

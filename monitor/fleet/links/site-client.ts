@@ -4,8 +4,8 @@ import {
   type HttpResponse,
   type RequestOptions,
 } from '../../../common/http/client.ts';
+import { isSiteUrl } from '../../../common/sites/site-names.ts';
 import { certificateProblem, type SitePem } from './certificate.ts';
-import { isSiteUrl } from './site-names.ts';
 
 /** The site port sends this header with its 403, so that a refused certificate does not look like a partition. */
 export const REFUSAL_HEADER = 'certificate-problem';

@@ -8,8 +8,7 @@ import { threeReportsMs, twoReportsMs } from '../verdicts/timing.ts';
 import { Handover } from './handover.ts';
 import { MemberLiveness, type MemberPollOutcome } from './member-liveness.ts';
 import { membersOf, Responsibility } from './responsibility.ts';
-import type { GroupNews, TakeoverConfig } from './takeovers.ts';
-import { Takeovers } from './takeovers.ts';
+import { type GroupNews, type TakeoverConfig, Takeovers } from './takeovers.ts';
 
 export interface OwnershipOptions {
   readonly self: MonitorName;

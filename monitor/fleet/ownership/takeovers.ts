@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
-import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
-import { monitorName } from '../../../common/ids.ts';
+import { type CachegroupName, type CacheName, type GroupName, monitorName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import type { Placement } from '../../../common/sites/split.ts';
 import { OWN_SITE, type SiteSplit } from '../reports/other-sites.ts';

@@ -5,7 +5,7 @@ import { Deadline } from '../../../common/http/client.ts';
 import { cacheName, groupName, monitorName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
 import { until } from '../../../common/testing/waiting.ts';
-import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
 import { statusText } from '../../health/status-text.ts';
 import { sample } from '../../testing/configs.ts';

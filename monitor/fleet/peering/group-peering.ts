@@ -2,13 +2,14 @@ import type { AssignedGroup } from '../../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import { type Log, LogThrottle } from '../../../common/log.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { isSiteUrl, siteOfGroup } from '../../../common/sites/site-names.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
 import { described } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
 import { reasonOf } from '../../parse/unreadable.ts';
-import { NO_ANSWER, type PeerOpinion } from '../../peers/peer-answer.ts';
+import { NO_ANSWER, type PeerVerdict } from '../../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
   isUnreadable,
@@ -21,7 +22,6 @@ import { fetchFailure } from '../../poll/fetch-failure.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import { changeListeners, type OnNews } from '../links/change-listener.ts';
 import type { Links, Member } from '../links/links.ts';
-import { isSiteUrl, siteOfGroup } from '../links/site-names.ts';
 import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
@@ -284,8 +284,8 @@ export class GroupPeering {
       return { polled, known: older.receiveGroup(group, member, polled.outcome.answer, sentMs) };
     }
     const reported = reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
-    const caches = new Map<CacheName, PeerOpinion>();
-    const shared = new Map<Observation, PeerOpinion>();
+    const caches = new Map<CacheName, PeerVerdict>();
+    const shared = new Map<Observation, PeerVerdict>();
     const known: CacheName[] = [];
     for (const [cache, { isKnown, best }] of reported) {
       if (outcome.isWhole)
@@ -309,7 +309,7 @@ export class GroupPeering {
 }
 
 /** Returns a poll as `/publish/DistributedPeerStates` shows it. */
-function peerVerdictOf({ result, verdict, lastPollMs }: Observation): PeerOpinion {
+function peerVerdictOf({ result, verdict, lastPollMs }: Observation): PeerVerdict {
   const cause = result === 'failed' ? described(`REPORTED - ${statusText(verdict)}`) : verdict.cause;
   return { ...verdict, cause, lastPollMs };
 }

@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { AssignedGroup } from '../../../common/assignment/document.ts';
 import { groupName, monitorName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
-import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import { badStatus } from '../../poll/fetch-failure.ts';
 import { linksOf } from '../../testing/links.ts';
 import { onRequest, type RunningServer, tcpServer } from '../../testing/servers.ts';

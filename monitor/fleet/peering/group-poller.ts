@@ -1,6 +1,6 @@
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
-import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import type { FetchOutcome } from '../../poll/exchange.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../links/change-listener.ts';
@@ -137,7 +137,10 @@ export class GroupPoller {
       return true;
     });
     const polled: PolledGroup = {
-      ...{ target, options, early, connections: new Map() },
+      target,
+      options,
+      early,
+      connections: new Map(),
       stream: null,
       hasNews: false,
       earlyMs: Number.NEGATIVE_INFINITY,
@@ -191,7 +194,9 @@ export class GroupPoller {
       if (isEarly && polled.isTickDue && !hasFailed) this.#tick(polled);
       if (outcome === null) return;
       this.#options.onResult({
-        ...{ group, url, outcome },
+        group,
+        url,
+        outcome,
         member: member.name,
         endMs: Date.now(),
         durationMs: performance.now() - startMs,

@@ -1,5 +1,6 @@
 import { HttpClient } from '../../../common/http/client.ts';
 import type { MonitorName } from '../../../common/ids.ts';
+import { someNames } from '../../../common/message-text.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
 import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.ts';
@@ -123,7 +124,7 @@ export class Peering {
    */
   waitingReason(): string | null {
     const names = this.states.sorted.filter(({ lastMs }) => lastMs === null).map(({ name }) => name);
-    return names.length === 0 ? null : `some peers not asked yet: ${names.slice(0, MAX_NAMES).join(', ')}`;
+    return names.length === 0 ? null : `some peers not asked yet: ${someNames(names, MAX_NAMES, '')}`;
   }
 
   stop(): void {

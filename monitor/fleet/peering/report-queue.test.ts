@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import { parseQuery } from '../../serve/http/url.ts';
 import { createSiteRoutes } from '../../serve/routing/routes.ts';
 import type { Served } from '../../serve/served.ts';

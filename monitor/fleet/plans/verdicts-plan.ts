@@ -1,4 +1,5 @@
 import type { CacheName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
 import { usesNetwork } from '../../../common/snapshot/cache-probes.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type CachePlan, missingFamily } from '../../pipeline/cache-plan.ts';
@@ -32,9 +33,7 @@ export function planVerdicts(
   const shared = new Map<string, CachePolling>();
   const pollingOf = ({ timeoutMs, probes }: PollTarget): CachePolling => {
     const families = probes.map(({ family }) => family);
-    const polling = shared.get(`${timeoutMs} ${families}`) ?? { timeoutMs, families };
-    shared.set(`${timeoutMs} ${families}`, polling);
-    return polling;
+    return getOrCreate(shared, `${timeoutMs} ${families}`, () => ({ timeoutMs, families }));
   };
   const online = planTargets(monitoring, settings.cachePollingProtocol, ['ONLINE']).targets;
   const onlineCaches = online.slice(0, MAX_ONLINE_CACHES).flatMap((target) => {

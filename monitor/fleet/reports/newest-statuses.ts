@@ -1,8 +1,7 @@
 import { type CacheName, cacheName } from '../../../common/ids.ts';
 import { isAhead } from '../../../common/snapshot/cr-config.ts';
 import { isMassLoss } from '../../../common/snapshot/guards/shrink-guard.ts';
-import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
-import { parseServerStatus, type Snapshot } from '../../../common/snapshot/monitoring.ts';
+import { type CacheServer, parseServerStatus, type Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { withOtherStatuses } from '../../peers/other-snapshots.ts';
 import type { Report, ReportRequest, SnapshotStatuses } from './report-format.ts';
 
@@ -60,7 +59,7 @@ export class NewestStatuses {
         heldBack.date,
         heldBack.caches.flatMap((name) => monitoring.caches.get(name) ?? []),
       );
-    this.#findChanges();
+    this.#updateChanges();
     return withOtherStatuses(snapshot, this.#changes);
   }
 
@@ -71,11 +70,11 @@ export class NewestStatuses {
     if (snapshot !== undefined && isNewer(snapshot.date, this.date, wallMs)) {
       this.#newer = snapshot;
       this.#newerGroup = group;
-      this.#findChanges();
+      this.#updateChanges();
     }
     if (heldBack !== undefined && isNewer(heldBack.date, this.#heldBack.date, wallMs)) {
       this.#heldBack = heldBack;
-      this.#findChanges();
+      this.#updateChanges();
     }
     if (before === this.#changes) return false;
     return (
@@ -95,7 +94,7 @@ export class NewestStatuses {
     };
   }
 
-  #findChanges(): void {
+  #updateChanges(): void {
     const { servers } = this.#own;
     this.#changes = changesOf(servers, this.#newer);
     for (const [status, names] of this.#heldBack.date > this.date ? this.#heldBack.statuses : []) {

@@ -1,10 +1,9 @@
 import { type GroupName, groupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
-import { groupOfSite, siteOfGroup } from '../links/site-names.ts';
+import { groupOfSite, siteOfGroup } from '../../../common/sites/site-names.ts';
 import type { Knowledge } from '../verdicts/knowledge.ts';
 import type { Observer } from '../verdicts/observation.ts';
-import type { SitesConfig } from '../verdicts/places.ts';
-import { nameOutside } from '../verdicts/places.ts';
+import { nameOutside, type SitesConfig } from '../verdicts/places.ts';
 import { siteNewsMs } from '../verdicts/timing.ts';
 import type { MonitorRow, Report, ReportRequest } from './report-format.ts';
 

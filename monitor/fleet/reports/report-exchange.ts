@@ -1,5 +1,5 @@
-import type { CacheName, GroupName } from '../../../common/ids.ts';
-import { groupName } from '../../../common/ids.ts';
+import { type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
@@ -13,8 +13,7 @@ import { NewestStatuses } from './newest-statuses.ts';
 import { OtherSites } from './other-sites.ts';
 import { RemoteClock } from './remote-clock.ts';
 import type { Report, ReportCauses, ReportRequest } from './report-format.ts';
-import type { GroupFinding } from './report-reader.ts';
-import { ReceivedReport } from './report-reader.ts';
+import { type GroupFinding, ReceivedReport } from './report-reader.ts';
 import { ReportWriter } from './report-writer.ts';
 
 export interface ReportExchangeOptions {
@@ -120,8 +119,7 @@ export class ReportExchange {
 
     const [senderGroup = group, name = ''] = report.monitors[0] ?? [];
     const sender = known.observers.register(groupName(senderGroup), name);
-    const clock = this.#clocks.get(sender) ?? new RemoteClock();
-    this.#clocks.set(sender, clock);
+    const clock = getOrCreate(this.#clocks, sender, () => new RemoteClock());
     const reader = new ReceivedReport(known, report, clock.date(report.cursor, sentMs, arrivedMs));
     verdicts.run({ kind: 'monitors', news: reader.news });
 

@@ -1,7 +1,8 @@
 /** Reads `/api/observations`, which `monitor/api/observations-route.ts` describes. */
 
 import { isJsonObject } from '../../../common/json/fields.ts';
-import { FLAGS, OBSERVATIONS_ROUTE, observations, reportRequest } from '../../api/observations-route.ts';
+import { FLAGS, observations, reportRequest } from '../../api/observations-route.ts';
+import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import { read } from '../../api/reader.ts';
 import type { TypeOf } from '../../api/shapes.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
@@ -13,7 +14,6 @@ export type ReportRequest = SentRequest & {
 };
 
 export type Report = TypeOf<typeof observations>;
-export type AnsweringSite = NonNullable<Report['site']>;
 export type SnapshotStatuses = NonNullable<Report['snapshot']>;
 export type MonitorRow = Report['monitors'][number];
 export type PathRow = MonitorRow[6][number];

@@ -11,8 +11,7 @@ import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Observed, ObserverNews } from '../verdicts/messages.ts';
 import { cannotMeasure, isAnswer, NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
 import { pathKey } from '../verdicts/observers.ts';
-import type { MonitorRow } from './report-format.ts';
-import { lacksIn, type ObservationRow, type Report } from './report-format.ts';
+import { lacksIn, type MonitorRow, type ObservationRow, type Report } from './report-format.ts';
 
 /** What the members of one group say of a cache. */
 export interface GroupFinding {

@@ -1,7 +1,7 @@
 import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
 import { type GroupName, monitorName } from '../../../common/ids.ts';
+import { groupOfSite } from '../../../common/sites/site-names.ts';
 import { type Split, shareOf } from '../../../common/sites/split.ts';
-import { groupOfSite } from '../links/site-names.ts';
 import type { SitePlacements } from '../ownership/takeovers.ts';
 import { OWN_SITE } from '../reports/other-sites.ts';
 import type { SitesConfig } from '../verdicts/places.ts';

@@ -1,10 +1,10 @@
 import type { AssignedGroup, Failover } from '../../../common/assignment/document.ts';
 import type { Log } from '../../../common/log.ts';
 import { hostsOfSite } from '../../../common/sites/listed-sites.ts';
+import { siteOfGroup } from '../../../common/sites/site-names.ts';
 import type { OtherSite, SiteStatus } from '../../../common/sites/site-status.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { GroupsView } from '../../peers/groups-view.ts';
-import { siteOfGroup } from '../links/site-names.ts';
 import type { Takeovers } from '../ownership/takeovers.ts';
 import type { GroupPeering } from '../peering/group-peering.ts';
 import { type OtherSites, OWN_SITE } from '../reports/other-sites.ts';

@@ -1,12 +1,9 @@
+import { SNAPSHOT_STATE_ROUTE } from '../../api/paths.ts';
+import { read } from '../../api/reader.ts';
+import { type SnapshotState, type StateRequest, snapshotState } from '../../api/snapshot-state-route.ts';
+import { fetchOlderState } from '../compat/older-state.ts';
 import type { Links, Member } from '../links/links.ts';
 import { isUnknownRoute, MissingRouteError } from '../links/monitor-client.ts';
-import { fetchOlderState } from './older-state.ts';
-import {
-  readSnapshotState,
-  SNAPSHOT_STATE_ROUTE,
-  type SnapshotState,
-  type StateRequest,
-} from './state-format.ts';
 
 /** The pause between two requests over one link: while news spreads, while monitors differ, and otherwise. */
 export const PAUSES_MS = { news: 500, differing: 3000, calm: 15_000 } as const;
@@ -138,7 +135,7 @@ export class Contacts {
         Object.entries(request).filter((one): one is [string, string] => one[1] !== undefined),
       );
       try {
-        const state = readSnapshotState(await get(`${SNAPSHOT_STATE_ROUTE}?${query}`));
+        const state = read(snapshotState, await get(`${SNAPSHOT_STATE_ROUTE}?${query}`));
         missing.delete(url, SNAPSHOT_STATE_ROUTE);
         return state;
       } catch (error) {

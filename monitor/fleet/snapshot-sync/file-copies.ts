@@ -2,7 +2,7 @@ import type { CacheName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { endpointOf, type Servers } from '../../../common/snapshot/cache-identity.ts';
 import { parseServerStatus } from '../../../common/snapshot/monitoring.ts';
-import type { FileInUse, SnapshotState } from './state-format.ts';
+import type { FileInUse, SnapshotState } from '../../api/snapshot-state-route.ts';
 
 /** Another monitor's file counts for this long after the last news of it. */
 export const COPY_EXPIRY_MS = 12_000;

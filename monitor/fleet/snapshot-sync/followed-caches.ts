@@ -5,7 +5,7 @@ import { hasMoved, newNames, type Servers } from '../../../common/snapshot/cache
 import { withHttpsPorts } from '../../../common/snapshot/cr-config.ts';
 import { decodeCache, encodeCache } from '../../../common/snapshot/decode-servers.ts';
 import type { CacheServer, MonitoringConfig, Snapshot } from '../../../common/snapshot/monitoring.ts';
-import type { ChangedCaches } from './state-format.ts';
+import type { ChangedCaches } from '../../api/snapshot-state-route.ts';
 
 type Caches = Pick<MonitoringConfig, 'caches' | 'cachegroups'>;
 

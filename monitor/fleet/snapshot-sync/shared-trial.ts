@@ -9,8 +9,8 @@ import type { TrialResult } from '../../../common/snapshot/guards/poll-trials.ts
 import type { TrialFailure } from '../../../common/snapshot/guards/shrink-guard.ts';
 import { dateOfId, snapshotId } from '../../../common/snapshot/guards/snapshot-id.ts';
 import type { Clock } from '../../../common/time.ts';
+import type { MonitorResult, TrialState } from '../../api/snapshot-state-route.ts';
 import type { Contact } from './contacts.ts';
-import type { MonitorResult, TrialState } from './state-format.ts';
 import type { SampleResult, TrySample } from './trial-polls.ts';
 
 /** The longest wait for the results of other monitors, after this one's own. */

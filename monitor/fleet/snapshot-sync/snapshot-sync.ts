@@ -6,6 +6,7 @@ import { isAhead } from '../../../common/snapshot/cr-config.ts';
 import { dateOfId, snapshotId } from '../../../common/snapshot/guards/snapshot-id.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { monotonicClock as clock } from '../../../common/time.ts';
+import type { ChangedCaches, SnapshotState, StateRequest } from '../../api/snapshot-state-route.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import { type NameHere, type OtherSnapshots, withOtherStatuses } from '../../peers/other-snapshots.ts';
 import type { Links } from '../links/links.ts';
@@ -15,7 +16,6 @@ import { FileCopies } from './file-copies.ts';
 import { FollowedCaches } from './followed-caches.ts';
 import { Moves, type MovesOptions } from './moves.ts';
 import { SharedTrial } from './shared-trial.ts';
-import type { ChangedCaches, SnapshotState, StateRequest } from './state-format.ts';
 import type { TrySample } from './trial-polls.ts';
 
 const TICK_MS = 250;
@@ -193,7 +193,10 @@ export class SnapshotSync implements OtherSnapshots {
     if (this.id === '') return null;
     if (news !== undefined && news !== this.#ownNews && this.#remember(news)) this.#hurry();
     return {
-      ...{ version: 1, cdn: this.#cdn, monitor: this.#options.self, id: this.id },
+      version: 1,
+      cdn: this.#cdn,
+      monitor: this.#options.self,
+      id: this.id,
       changedDate: this.#files === null ? this.#caches.changedDate : 0,
       isMoving: this.moves.hasUnproven,
       trial: this.trial.state(trial),
@@ -231,7 +234,9 @@ export class SnapshotSync implements OtherSnapshots {
       isOverdue && !this.#isFetchingCaches && outcome === 'answered' && this.#isAhead(state);
     this.#isFetchingCaches ||= wantsCaches;
     return {
-      ...{ id: this.id, trial: this.trial.id, news: this.#ownNews || undefined },
+      id: this.id,
+      trial: this.trial.id,
+      news: this.#ownNews || undefined,
       since: wantsCaches ? this.id : undefined,
       copy: this.#files?.lacking(state?.files ?? []),
     };

@@ -137,7 +137,11 @@ class TrialPolls {
     const { userAgent, secureContext, stalls, settings } = this.#options;
     const { httpPollingFormat: accept, maxBodyBytes } = settings();
     const connection = connectProbe(target, probe, {
-      ...{ userAgent, secureContext, stalls, accept, maxBodyBytes },
+      userAgent,
+      secureContext,
+      stalls,
+      accept,
+      maxBodyBytes,
       keepAlive: false,
       retriesRefusals: () => false,
       idleMs: target.timeoutMs,

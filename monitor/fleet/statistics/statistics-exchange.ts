@@ -2,6 +2,7 @@ import type { AssignmentDocument } from '../../../common/assignment/document.ts'
 import { requestProblem } from '../../../common/http/connections.ts';
 import { type CachegroupName, type CacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
+import { isSiteUrl } from '../../../common/sites/site-names.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { oneStep } from '../../../common/work.ts';
@@ -11,7 +12,6 @@ import type { CacheReport } from '../../stats/received-reports.ts';
 import { ReportError } from '../../stats/report-lines.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import type { Link, Links, Member } from '../links/links.ts';
-import { isSiteUrl } from '../links/site-names.ts';
 import type { PeerPollOptions } from '../peering/peer-poller.ts';
 import type { ObservedCaches } from '../verdicts/observed-caches.ts';
 import { GROUP_STATISTICS, type OtherMonitors, ReportReader } from './statistics-format.ts';
@@ -84,8 +84,14 @@ export class StatisticsExchange implements OtherMonitors {
     nameOf: ({ name }) => name,
     isSame: (a, b) => a === b,
     open: (target, options) => ({
-      ...{ target, options, asked: new Set(), closed: new AbortController(), transfers: new Set() },
-      ...{ periodMs: 0, nextMs: 0, waitingSinceMs: null },
+      target,
+      options,
+      asked: new Set(),
+      closed: new AbortController(),
+      transfers: new Set(),
+      periodMs: 0,
+      nextMs: 0,
+      waitingSinceMs: null,
     }),
     close: ({ closed }) => closed.abort(),
     onTick: (source) => this.#tick(source),

@@ -4,8 +4,6 @@ import { type CachePolls, cachePolls } from '../../api/monitor-routes.ts';
 import { readCopy } from '../../api/reader.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 
-export const DETAILS_ROUTE = '/api/cache-polls';
-
 export type PollerDetails = NonNullable<CachePolls['details']>;
 
 /** The details of a cache, or the reason why they are missing. */

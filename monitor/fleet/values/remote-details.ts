@@ -1,7 +1,8 @@
 import { requestProblem } from '../../../common/http/connections.ts';
 import type { CacheName } from '../../../common/ids.ts';
+import { DETAILS_ROUTE } from '../../api/paths.ts';
 import type { MonitorClient } from '../links/monitor-client.ts';
-import { DETAILS_ROUTE, type DetailsResult, readDetails } from './details-format.ts';
+import { type DetailsResult, readDetails } from './details-format.ts';
 import type { ValuesExchange } from './values-exchange.ts';
 
 export interface RemoteDetailsOptions {

@@ -1,5 +1,5 @@
+import { siteOfGroup } from '../../../common/sites/site-names.ts';
 import type { Link } from '../links/links.ts';
-import { siteOfGroup } from '../links/site-names.ts';
 
 /**
  * Returns the query that selects a link's values, at its own monitors and at those that pass them on. A developer's

@@ -2,12 +2,13 @@ import type { AssignmentDocument } from '../../../common/assignment/document.ts'
 import type { CacheName, GroupName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { groupOfSite } from '../../../common/sites/site-names.ts';
+import { VALUES_ROUTE } from '../../api/paths.ts';
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
 import type { PollResults } from '../../health/local-polls.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import type { Link, Links } from '../links/links.ts';
 import { MissingRouteError } from '../links/monitor-client.ts';
-import { groupOfSite } from '../links/site-names.ts';
 import {
   type CacheValues,
   isAnswered,
@@ -19,14 +20,7 @@ import {
 } from './cache-values.ts';
 import { ReceivedValues } from './received-values.ts';
 import { relaysOf, valuesQuery } from './value-sources.ts';
-import {
-  type Names,
-  type Poller,
-  readValues,
-  VALUES_ROUTE,
-  type ValuesRow,
-  writeValues,
-} from './values-format.ts';
+import { type Names, type Poller, readValues, type ValuesRow, writeValues } from './values-format.ts';
 
 export interface ValuesExchangeOptions {
   readonly self: string;

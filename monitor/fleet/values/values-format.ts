@@ -8,8 +8,6 @@ import { readCopy } from '../../api/reader.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import type { CacheValues } from './cache-values.ts';
 
-export const VALUES_ROUTE = '/api/cache-values';
-
 /** A monitor that polls caches. `site` is null without sites. */
 export interface Poller {
   readonly monitor: string;

@@ -4,9 +4,7 @@ import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { levelOver } from '../../health/overload.ts';
-import type { AddressPhase } from './address-phase.ts';
-import { phaseAfter } from './address-phase.ts';
-import type { Observer } from './observation.ts';
+import { type AddressPhase, phaseAfter } from './address-phase.ts';
 import {
   cannotMeasure,
   differs,
@@ -15,11 +13,11 @@ import {
   isRoutine,
   NEVER,
   type Observation,
+  type Observer,
 } from './observation.ts';
 import { isFailingOn, pathKey } from './observers.ts';
 import type { Decision } from './rule.ts';
-import type { VerdictRules } from './timing.ts';
-import { HOP_MS, MAX_DELAY_MS, REQUEST_MS, roundMs } from './timing.ts';
+import { HOP_MS, MAX_DELAY_MS, REQUEST_MS, roundMs, type VerdictRules } from './timing.ts';
 
 /** How this monitor would poll a cache. */
 export interface CachePolling {
@@ -144,7 +142,7 @@ class TrackedAddress {
   setDecision(decision: Decision, self: Observer, rules: VerdictRules, nowMs: number): void {
     this.decision = decision;
     if (this.isDownFor(self)) this.opinionMs = nowMs;
-    this.#findLostPaths(rules);
+    this.#updateLostPaths(rules);
   }
 
   /** Returns true if a poller has taken the cache down, and a monitor could add nothing to its failing probes. */
@@ -184,7 +182,7 @@ class TrackedAddress {
   }
 
   /** One failure beside one answer proves nothing: the cache may have died or returned in between. */
-  #findLostPaths(rules: VerdictRules): void {
+  #updateLostPaths(rules: VerdictRules): void {
     const { observations, answeredMs } = this;
     const before = this.#refutedMs;
     this.#refutedMs = null;

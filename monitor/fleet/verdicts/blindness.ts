@@ -3,8 +3,7 @@
 import type { Address, ObservedCache } from './address.ts';
 import { CatchUp } from './catch-up.ts';
 import { isAnswer, NEVER, type Observer } from './observation.ts';
-import type { Observers } from './observers.ts';
-import { isFailingOn } from './observers.ts';
+import { isFailingOn, type Observers } from './observers.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { Records } from './records.ts';
 import { REQUEST_MS } from './timing.ts';

@@ -2,8 +2,7 @@ import { described } from '../../health/findings.ts';
 import { DOWN } from '../../health/verdict.ts';
 import type { Address } from './address.ts';
 import { isAnswer, isServing, NEVER, type Observation } from './observation.ts';
-import type { Observers } from './observers.ts';
-import { isFailingOn } from './observers.ts';
+import { isFailingOn, type Observers } from './observers.ts';
 
 /** This many caches stand for their cachegroup. */
 const SAMPLE_CACHES = 3;

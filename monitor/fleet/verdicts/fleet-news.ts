@@ -3,8 +3,7 @@ import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { Address, ObservedCache } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import type { Observed, ObserverNews } from './messages.ts';
-import type { Observer } from './observation.ts';
-import { NEVER } from './observation.ts';
+import { NEVER, type Observer } from './observation.ts';
 import type { Reviews } from './reviews.ts';
 import { JITTER_MS, lateReportsMs, newsMs } from './timing.ts';
 

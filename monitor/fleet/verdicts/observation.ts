@@ -4,8 +4,7 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { Measurement } from '../../health/cause.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { isUnmeasured } from '../../health/overload.ts';
-import type { Verdict } from '../../health/verdict.ts';
-import { sameVerdict } from '../../health/verdict.ts';
+import { sameVerdict, type Verdict } from '../../health/verdict.ts';
 import { MAX_DELAY_MS } from './timing.ts';
 
 /** A monitor, as this one knows it. */
@@ -52,6 +51,8 @@ export interface Observation {
   readonly isUndated?: boolean;
   /** True for a finished verdict instead of a poll. It has its final text, and may repeat that of another monitor. */
   readonly isVerdict?: boolean;
+  /** The error in a verdict that reports a failure. */
+  readonly error?: string | null;
   /** What a scheduled poll cannot measure yet. Normally absent. A second opinion lacks all measurements. */
   readonly lacks?: readonly Measurement[] | undefined;
   /** True if the observer polls the other IP family too. Otherwise its verdict also says how that family follows. */

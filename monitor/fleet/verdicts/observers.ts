@@ -7,7 +7,7 @@ import { FORGET_MS, HOP_MS, MAX_DELAY_MS } from './timing.ts';
 const NO_PATH: Path = { answeredMs: NEVER, failingMs: null, probeMs: 0 };
 
 export const pathKey = (family: Family, cachegroup: CachegroupName): string => `${family} ${cachegroup}`;
-const cachegroupOf = (key: string): CachegroupName => cachegroupName(key.slice(key.indexOf(' ') + 1));
+export const cachegroupOf = (key: string): CachegroupName => cachegroupName(key.slice(key.indexOf(' ') + 1));
 
 /** Returns true if a monitor's latest polls of a cachegroup have all failed. */
 export const isFailingOn = ({ paths }: Observer, path: string): boolean => paths.get(path)?.failingMs != null;
@@ -30,21 +30,9 @@ export class Observers {
   /** Returns a monitor, and adds it if it is new. */
   register(group: GroupName, name: string, sharesPaths = true): Observer {
     const key = JSON.stringify([group, name, sharesPaths]);
-    let observer = this.#known.get(key);
-    if (observer === undefined) {
-      const times = { heardMs: NEVER, respondedMs: NEVER, busyMs: NEVER };
-      observer = {
-        group,
-        name,
-        sharesPaths,
-        ...times,
-        isStarting: false,
-        takesOver: false,
-        paths: new Map(),
-      };
-      this.#known.set(key, observer);
-    }
-    return observer;
+    const times = { heardMs: NEVER, respondedMs: NEVER, busyMs: NEVER };
+    const fresh = { group, name, sharesPaths, ...times, isStarting: false, takesOver: false };
+    return getOrCreate(this.#known, key, () => ({ ...fresh, paths: new Map() }));
   }
 
   /** Notes that a group is starting at this time, so that it is not taken for dead. */

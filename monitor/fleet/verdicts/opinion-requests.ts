@@ -1,7 +1,5 @@
-import type { GroupName } from '../../../common/ids.ts';
-import { cacheName } from '../../../common/ids.ts';
-import type { OpinionRequest } from '../../api/observations-route.ts';
-import { MAX_OPINION_REQUESTS } from '../../api/observations-route.ts';
+import { cacheName, type GroupName } from '../../../common/ids.ts';
+import { MAX_OPINION_REQUESTS, type OpinionRequest } from '../../api/observations-route.ts';
 import type { Address } from './address.ts';
 import { type Deputies, silentSinceMs } from './deputies.ts';
 import { NEVER } from './observation.ts';

@@ -1,8 +1,7 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
-import type { Response } from '../../pipeline/poll-review.ts';
-import { reachedCache } from '../../pipeline/poll-review.ts';
+import { type Response, reachedCache } from '../../pipeline/poll-review.ts';
 import { PathTime } from '../../poll/path-time.ts';
 import { CatchUp } from './catch-up.ts';
 import { FAMILIES } from './families.ts';

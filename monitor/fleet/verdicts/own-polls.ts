@@ -83,7 +83,7 @@ export class OwnPolls {
   /** Notes that a poll has had no response for half its timeout. The deputies start their polls now. */
   retried(address: Address): void {
     const { nowMs } = this.#known;
-    const failures = this.#failuresOf(address, nowMs - address.cache.timeoutMs / 2);
+    const failures = this.#continueFailures(address, nowMs - address.cache.timeoutMs / 2);
     if (!failures.isConfirmed && failures.count < URGENT_FAILURES) this.#testNetwork(address);
     failures.retriedMs = failures.latestMs = nowMs;
     const { own } = address;
@@ -191,7 +191,7 @@ export class OwnPolls {
     const { self, observers } = this.#known;
     const { cache, path } = address;
     const startMs = nowMs - durationMs;
-    const failures = this.#failuresOf(address, startMs);
+    const failures = this.#continueFailures(address, startMs);
     const wasConfirmed = failures.isConfirmed;
     failures.isPathLost = observers.hasLost(self, path);
     failures.count++;
@@ -274,7 +274,7 @@ export class OwnPolls {
   }
 
   /** Continues the failures of an address, unless this monitor has not polled it for a while, or its path is back. */
-  #failuresOf(address: Address, startMs: number): Failures {
+  #continueFailures(address: Address, startMs: number): Failures {
     const { nowMs, config, stretch, observers, self } = this.#known;
     const known = this.#failures.get(address);
     const maxGapMs = roundMs(config, address.cache.addresses.length + 0.5) * stretch;

@@ -1,6 +1,5 @@
-import type { CachegroupName, GroupName } from '../../../common/ids.ts';
-import { groupName } from '../../../common/ids.ts';
-import { siteOfGroup } from '../links/site-names.ts';
+import { type CachegroupName, type GroupName, groupName } from '../../../common/ids.ts';
+import { siteOfGroup } from '../../../common/sites/site-names.ts';
 import type { Observer } from './observation.ts';
 
 /** What verdicts need to know of the sites. */

@@ -1,4 +1,5 @@
 import type { CachegroupName } from '../../../common/ids.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
@@ -7,7 +8,7 @@ import { FAMILIES } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
 import type { ExtraPollResult, SentProbe } from './messages.ts';
 import { isAnswer, NEVER } from './observation.ts';
-import { isFailingOn, pathKey } from './observers.ts';
+import { cachegroupOf, isFailingOn, pathKey } from './observers.ts';
 import { networkToleranceMs, PROBE_INTERVAL_MS } from './timing.ts';
 import type { ProbeTarget } from './verdicts-config.ts';
 
@@ -40,6 +41,14 @@ export class Probes {
     this.#known = known;
     // Each monitor probes other caches.
     this.#turn = stableHash(known.self.name);
+  }
+
+  /** Forgets the cachegroups that have left the CDN. */
+  prune(): void {
+    const { byCachegroup } = this.#known.caches;
+    const paths = { has: (key: string) => byCachegroup.has(cachegroupOf(key)) };
+    keepOnly(this.#paths, paths);
+    keepOnly(this.#nextIndexes, paths);
   }
 
   /** Probes each cachegroup from which this monitor has had no answer for half a minute. */

@@ -9,7 +9,6 @@ import { lastKnown } from '../../health/explanation.ts';
 import { described, findingsOf, isEjection } from '../../health/findings.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
-import { fetchErrorIn } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import type { Address } from './address.ts';
@@ -42,7 +41,7 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   const withFailure = (failure: Observation, second: SecondOpinion | null, more?: Findings) => {
     const cause = checkPoll(monitored, {
       kind: 'error',
-      reason: errorOf(failure),
+      reason: failure.error ?? statusText(failure.verdict),
       ...(second && { second }),
     });
     return withCause(described(statusText({ cause }), { ...findings, ...more }, explain(cause)));
@@ -83,10 +82,6 @@ export const unreachedVerdict = (cache: MonitoredCache): Verdict => ({
   ...DOWN,
   cause: checkPoll(cache, { kind: 'error', reason: '' }),
 });
-
-/** The text of a failure is its error, except that older monitors send their whole status. */
-const errorOf = ({ verdict }: Observation): string =>
-  fetchErrorIn(statusText(verdict)) ?? statusText(verdict);
 
 function answeredElsewhere(by: Observation, failed: readonly Observation[], address: Address): SecondOpinion {
   const { group, name } = by.observer;

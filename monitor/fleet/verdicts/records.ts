@@ -2,8 +2,7 @@ import type { CachegroupName, GroupName, MonitorName } from '../../../common/ids
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { EventLoopStalls } from '../../poll/event-loop-stalls.ts';
 import type { ObservedCache } from './address.ts';
-import type { Observer } from './observation.ts';
-import { NEVER } from './observation.ts';
+import { NEVER, type Observer } from './observation.ts';
 import { ObservedCaches } from './observed-caches.ts';
 import { Observers } from './observers.ts';
 import { Silence } from './silence.ts';

@@ -4,14 +4,11 @@ import type { Address, ObservedCache } from './address.ts';
 import { DeadCachegroups } from './dead-cachegroups.ts';
 import { decidingParts, isUnpolled } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
-import type { Observer } from './observation.ts';
-import { isAnswer, isRoutine, NEVER } from './observation.ts';
+import { isAnswer, isRoutine, NEVER, type Observer } from './observation.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { verdictToPublish } from './publish.ts';
-import type { AddressVerdict } from './published-verdict.ts';
-import { addressVerdict } from './published-verdict.ts';
-import type { Facts } from './rule.ts';
-import { decide } from './rule.ts';
+import { type AddressVerdict, addressVerdict } from './published-verdict.ts';
+import { decide, type Facts } from './rule.ts';
 import { freshMs, measuringMs, newsMs, usesSecondOpinions } from './timing.ts';
 import { awaitedMonitors, updatePhase } from './waits.ts';
 

@@ -4,8 +4,7 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { ServerStatus } from '../../../common/snapshot/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
 import { findingsOf } from '../../health/findings.ts';
-import type { Level } from '../../health/overload.ts';
-import { FAILED, isOverload, OVERLOADED, PASSED } from '../../health/overload.ts';
+import { FAILED, isOverload, type Level, OVERLOADED, PASSED } from '../../health/overload.ts';
 import {
   cannotMeasure,
   isAnswer,

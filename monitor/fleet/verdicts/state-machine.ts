@@ -11,8 +11,7 @@ import type { Surroundings } from './records.ts';
 import { Reviews } from './reviews.ts';
 import { SecondOpinions } from './second-opinions.ts';
 import { SLOW_TICK_MS, TICK_MS } from './timing.ts';
-import type { VerdictsConfig } from './verdicts-config.ts';
-import { NO_CONFIG } from './verdicts-config.ts';
+import { NO_CONFIG, type VerdictsConfig } from './verdicts-config.ts';
 
 /** Decides the verdicts of distributed mode. It does no I/O, and reads no clock. See docs/architecture.md. */
 export class StateMachine {
@@ -113,6 +112,7 @@ export class StateMachine {
     caches.apply(surroundings.states.sorted, polling, nowMs);
     network.followCachegroups();
     observers.prune(caches.byCachegroup, nowMs);
+    this.#probes.prune();
     this.#reviews.reset();
   }
 

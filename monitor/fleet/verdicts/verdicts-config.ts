@@ -1,8 +1,13 @@
-import type { CachegroupName, CacheName, CdnName, GroupName } from '../../../common/ids.ts';
-import { cdnName, groupName } from '../../../common/ids.ts';
+import {
+  type CachegroupName,
+  type CacheName,
+  type CdnName,
+  cdnName,
+  type GroupName,
+  groupName,
+} from '../../../common/ids.ts';
 import type { ObservedCache } from './address.ts';
-import type { SitesConfig } from './places.ts';
-import { NO_SITES } from './places.ts';
+import { NO_SITES, type SitesConfig } from './places.ts';
 import type { ResultRules } from './poll-results.ts';
 import type { VerdictRules } from './timing.ts';
 

@@ -1,4 +1,4 @@
-import type { NewChange } from '../change-log.ts';
+import type { NewChange } from '../change.ts';
 import { oneLine } from './texts.ts';
 
 /** One run of a monitor's process. */

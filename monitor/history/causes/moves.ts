@@ -1,4 +1,5 @@
-import type { ChangeKind, NewChange } from '../change-log.ts';
+import type { ChangeKind } from '../../api/web-ui-routes.ts';
+import type { NewChange } from '../change.ts';
 import { oneLine, someNames } from './texts.ts';
 
 /** Who polls one cachegroup. Another site counts as a group. */

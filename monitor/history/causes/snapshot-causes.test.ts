@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import type { RejectedSnapshot } from '../../../common/snapshot/feed/feed.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { cacheServer, snapshotOf } from '../../testing/configs.ts';
-import type { NewChange } from '../change-log.ts';
+import type { NewChange } from '../change.ts';
 import { type Application, SnapshotCauses } from './snapshot-causes.ts';
 
 const ADMIN_DOWN = 'status: REPORTED → ADMIN_DOWN for cache edge';

@@ -3,7 +3,8 @@ import { plural } from '../../../common/message-text.ts';
 import { dateMsOf, withHttpsPorts } from '../../../common/snapshot/cr-config.ts';
 import type { FeedEvent, RejectedSnapshot } from '../../../common/snapshot/feed/feed-setbacks.ts';
 import type { MonitoringConfig, Snapshot } from '../../../common/snapshot/monitoring.ts';
-import type { ChangeKind, NewChange } from '../change-log.ts';
+import type { ChangeKind } from '../../api/web-ui-routes.ts';
+import type { NewChange } from '../change.ts';
 import { describeChanges } from './snapshot-diff.ts';
 import { dateText, durationText, MAX_LINE_LENGTH, MAX_LINES, oneLine, summaryOf } from './texts.ts';
 

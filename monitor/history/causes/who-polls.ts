@@ -1,8 +1,7 @@
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
-import { siteOfGroup } from '../../fleet/links/site-names.ts';
+import { siteOfGroup } from '../../../common/sites/site-names.ts';
 import type { OwnershipConfig } from '../../fleet/ownership/cache-ownership.ts';
-import type { Responsibility, Takeover } from '../../fleet/ownership/responsibility.ts';
-import { takeoverText } from '../../fleet/ownership/responsibility.ts';
+import { type Responsibility, type Takeover, takeoverText } from '../../fleet/ownership/responsibility.ts';
 import { OWN_SITE } from '../../fleet/reports/other-sites.ts';
 import type { Polling } from './moves.ts';
 import { someNames } from './texts.ts';

@@ -9,7 +9,7 @@ import { type MonitorRun, MonitorStarts } from '../causes/monitor-starts.ts';
 import { movesBetween, type Polling } from '../causes/moves.ts';
 import { SnapshotCauses } from '../causes/snapshot-causes.ts';
 import { whoPolls } from '../causes/who-polls.ts';
-import type { NewChange } from '../change-log.ts';
+import type { NewChange } from '../change.ts';
 
 /** A reader that does not ask for everything gets only the starts of this last time. */
 const NEW_START_MS = 15_000;
@@ -70,7 +70,10 @@ export class CauseRecorder implements ReportCauses {
     this.#guarded(() => {
       const before = this.#pollings;
       const input = {
-        ...{ config, responsibility, ownSite: own.site, uptimeMs: nowMs - own.startedMs },
+        config,
+        responsibility,
+        ownSite: own.site,
+        uptimeMs: nowMs - own.startedMs,
         cachegroups: new Set(config.monitoredCaches.map(({ server }) => server.cachegroup)),
         takeovers: distributed.ownership.takeovers.current,
       };

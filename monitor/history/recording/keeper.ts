@@ -1,19 +1,18 @@
 import { requestProblem } from '../../../common/http/connections.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
+import { isSiteUrl } from '../../../common/sites/site-names.ts';
 import { Slicer, withPauses } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
+import { HISTORY_ROUTE } from '../../api/paths.ts';
 import type { Links } from '../../fleet/links/links.ts';
 import { isUnknownRoute, StatusError } from '../../fleet/links/monitor-client.ts';
 import { monitorUrl } from '../../fleet/links/peer-targets.ts';
-import { isSiteUrl } from '../../fleet/links/site-names.ts';
 import type { GroupsView, GroupView } from '../../peers/groups-view.ts';
 import { dateText } from '../causes/texts.ts';
 import { type Caches, type CdnHistory, OVERLAP_MS } from '../cdn-history.ts';
 import { HistoryReader, historyLines, NoHistoryError } from '../history-format.ts';
 import { WatchedTime } from '../watched-time.ts';
 import { readHistoryFile, writeHistoryFile } from './history-file.ts';
-
-export const HISTORY_ROUTE = '/api/history';
 
 /** The file is read when the monitor is ready, so that it takes no time from the start, or after this long. */
 const LOAD_WAIT_MS = 30_000;

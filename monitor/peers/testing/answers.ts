@@ -1,10 +1,10 @@
 import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
-import type { PeerAnswer, PeerOpinion } from '../peer-answer.ts';
+import type { PeerAnswer, PeerVerdict } from '../peer-answer.ts';
 import type { PolledPeer } from '../peer-states.ts';
 
 /** Builds an opinion from flags and an optional status text: `up 4`, `up 4 6`, `down`, `down 6: REPORTED - gone`. */
-export function opinion(text: string, lastPollMs: number | null = 1000): PeerOpinion {
+export function opinion(text: string, lastPollMs: number | null = 1000): PeerVerdict {
   const [flags = '', status = 'REPORTED - available'] = text.split(': ');
   return {
     isAvailable: flags.startsWith('up'),

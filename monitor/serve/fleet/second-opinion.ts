@@ -1,5 +1,5 @@
 import { cacheName } from '../../../common/ids.ts';
-import type { RemotePollResult } from '../../fleet/compat/opinion-format.ts';
+import type { RemotePollResult } from '../../api/monitor-routes.ts';
 import { badRequest, json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import type { ServedSecondOpinions } from '../served.ts';

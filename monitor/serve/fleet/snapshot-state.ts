@@ -1,8 +1,5 @@
-import {
-  type ChangedCaches,
-  REQUEST_KEYS,
-  SNAPSHOT_STATE_ROUTE,
-} from '../../fleet/snapshot-sync/state-format.ts';
+import { SNAPSHOT_STATE_ROUTE } from '../../api/paths.ts';
+import { type ChangedCaches, PARAMETERS } from '../../api/snapshot-state-route.ts';
 import type { Route } from '../http/app.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, textError } from '../http/reply.ts';
@@ -15,7 +12,7 @@ export const snapshotStateRoute = ({ snapshots }: Pick<Served, 'snapshots'>): Ro
   path: SNAPSHOT_STATE_ROUTE,
   isUngated: true,
   answer: ({ query }) => {
-    const values = REQUEST_KEYS.map((key) => [key, query.get(key)?.[0]] as const);
+    const values = Object.keys(PARAMETERS).map((key) => [key, query.get(key)?.[0]] as const);
     const [tooLong] = values.find(([, value = '']) => value.length > MAX_VALUE_LENGTH) ?? [];
     if (tooLong !== undefined)
       return textError(400, `the parameter ${tooLong} has more than ${MAX_VALUE_LENGTH} characters`);

@@ -1,10 +1,10 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { cacheName } from '../../../common/ids.ts';
-import { DETAILS_ROUTE, writeDetails } from '../../fleet/values/details-format.ts';
+import { DETAILS_ROUTE, VALUES_ROUTE } from '../../api/paths.ts';
+import { writeDetails } from '../../fleet/values/details-format.ts';
 import { MAX_HOPS } from '../../fleet/values/remote-details.ts';
 import type { ValuesScope } from '../../fleet/values/values-exchange.ts';
-import { VALUES_ROUTE } from '../../fleet/values/values-format.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
 import { json, type Reply, textError } from '../http/reply.ts';

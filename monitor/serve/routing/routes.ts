@@ -2,9 +2,9 @@ import os from 'node:os';
 import { type CacheName, cdnName, monitorName } from '../../../common/ids.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
-import { OBSERVATIONS_ROUTE } from '../../api/observations-route.ts';
-import { SECOND_OPINION_ROUTE } from '../../fleet/compat/opinion-format.ts';
+import { OBSERVATIONS_ROUTE, SECOND_OPINION_ROUTE } from '../../api/paths.ts';
 import { queueReport } from '../../fleet/peering/report-queue.ts';
+import type { ReportRequest } from '../../fleet/reports/report-format.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import { apiDescriptionRoute } from '../api-description.ts';
@@ -171,12 +171,7 @@ export function createRoutes(served: Served): readonly Route[] {
       isUngated: true,
       answer: ({ query }) => secondOpinionReply(query, served.secondOpinions),
     },
-    {
-      path: OBSERVATIONS_ROUTE,
-      isUrgent: true,
-      isUngated: true,
-      answer: ({ query }) => queueReport(() => observationsReply(query, served.groups)),
-    },
+    observationsRoute(served),
     snapshotStateRoute(served),
     targetsRoute(served),
     ...valuesRoutes(served, 'main'),
@@ -187,17 +182,18 @@ export function createRoutes(served: Served): readonly Route[] {
 
 /** Returns the only data routes of the site port. */
 export const createSiteRoutes = (served: Served): readonly Route[] => [
-  {
-    path: OBSERVATIONS_ROUTE,
-    isUrgent: true,
-    isUngated: true,
-    answer: ({ query }) =>
-      queueReport(() => observationsReply(query, served.groups, { site: { split: '', cursorOf: '' } })),
-  },
+  observationsRoute(served, { site: { split: '', cursorOf: '' } }),
   snapshotStateRoute(served),
   siteStatisticsRoute(statisticsOf(served)),
   ...valuesRoutes(served, 'site'),
 ];
+
+const observationsRoute = ({ groups }: Served, defaults?: Partial<ReportRequest>): Route => ({
+  path: OBSERVATIONS_ROUTE,
+  isUrgent: true,
+  isUngated: true,
+  answer: ({ query }) => queueReport(() => observationsReply(query, groups, defaults)),
+});
 
 const statisticsOf = (served: Served): StatisticsServed => ({
   statistics: served.statistics,

@@ -1,4 +1,4 @@
-import { counters } from '../../stats/delivery-service-lookup.ts';
+import { counters } from '../../api/shared-schemas.ts';
 import type { DsStatistics } from '../../stats/ds-statistics.ts';
 import type { ServicePart, ServiceStatistics } from '../../stats/service-statistics.ts';
 import { commonDate } from '../http/json-text.ts';

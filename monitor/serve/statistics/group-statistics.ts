@@ -1,5 +1,5 @@
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
-import { isSiteUrl } from '../../fleet/links/site-names.ts';
+import { isSiteUrl } from '../../../common/sites/site-names.ts';
 import {
   GROUP_STATISTICS,
   type OtherMonitors,

@@ -11,12 +11,11 @@ import {
   cacheTableFields,
   type PollerSource,
 } from '../../api/cache-routes.ts';
-import type { Limit, MonitorVerdict } from '../../api/shared-schemas.ts';
+import type { Limit, MonitorVerdict, Since } from '../../api/shared-schemas.ts';
 import type { CacheValues } from '../../fleet/values/cache-values.ts';
 import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
-import type { CacheState } from '../../health/cache-state.ts';
-import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
+import { type CacheState, isPolledLocally, judgedBy } from '../../health/cache-state.ts';
 import { type Cause, HEALTHY } from '../../health/cause.ts';
 import { explain } from '../../health/explain.ts';
 import type { PollerState } from '../../health/local-polls.ts';
@@ -24,7 +23,6 @@ import { explained, shortError } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { CdnHistory } from '../../history/cdn-history.ts';
-import type { Since } from '../../peers/combined-states.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import type { RecentPolls } from '../../stats/recent-polls.ts';
 import { cacheFilter, tableState } from '../cache-filter.ts';

@@ -1,7 +1,7 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
+import type { Since } from '../../api/shared-schemas.ts';
 import type { DeliveryService } from '../../api/web-ui-routes.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import type { Since } from '../../peers/peer-states.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
 import { arrayParts } from '../http/pieces.ts';
 

@@ -1,6 +1,6 @@
-import type { Incident, IncidentsDocument } from '../../api/web-ui-routes.ts';
+import type { Change, Incident, IncidentsDocument } from '../../api/web-ui-routes.ts';
 import type { CdnHistory } from '../../history/cdn-history.ts';
-import { type Change, withCause } from '../../history/change.ts';
+import { withCause } from '../../history/change.ts';
 import {
   type ChangeFilter,
   findChanges,

@@ -8,7 +8,7 @@ function versions(caches: number, verdictsAt: (second: number) => number): numbe
   let last = 0;
   return Array.from({ length: 60 }, (_, second) => second).filter((second) => {
     const before = last;
-    last = pace.version(caches, verdictsAt(second), second * 1000);
+    last = pace.advance(caches, verdictsAt(second), second * 1000);
     return last !== before;
   });
 }

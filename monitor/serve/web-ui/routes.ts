@@ -45,7 +45,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
   const version = (): number => {
     const verdicts =
       states.verdictRevision + combined.revision + served.events.revision + cdnHistory.log.revision;
-    return throttle.version(states.sorted.length, verdicts, performance.now());
+    return throttle.advance(states.sorted.length, verdicts, performance.now());
   };
   /** Caches a body until `revision` changes. */
   const cached = (revision: () => number, build: BodySource['build']): CachedResponse =>
@@ -175,12 +175,12 @@ export class TableThrottle {
   #credit = EARLY_VERSIONS;
 
   /**
-   * Returns the version to serve now.
+   * Starts a new version if one is due, and returns the one to serve.
    *
    * @param verdicts a revision that changes with any verdict
    * @param nowMs a monotonic time
    */
-  version(caches: number, verdicts: number, nowMs: number): number {
+  advance(caches: number, verdicts: number, nowMs: number): number {
     const intervalMs = Math.max(1, caches * INTERVAL_MS_PER_CACHE);
     const ageMs = nowMs - this.#builtMs;
     const credit = Math.min(EARLY_VERSIONS, this.#credit + ageMs / intervalMs);

@@ -6,12 +6,12 @@ import {
   deliveryServiceId,
 } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
+import { counters } from '../../api/shared-schemas.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { NO_CAUSE } from '../../health/cause.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { TrackedCache } from '../../health/tracked-cache.ts';
 import type { InterfaceCounters, Sample } from '../../parse/sample.ts';
-import { counters } from '../delivery-service-lookup.ts';
 import type { ServiceConfig } from '../service-statistics.ts';
 import { COUNTS_PER_SERVICE, type TrafficCounters } from '../traffic-counters.ts';
 

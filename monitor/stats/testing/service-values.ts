@@ -1,4 +1,4 @@
-import { counters } from '../delivery-service-lookup.ts';
+import { counters } from '../../api/shared-schemas.ts';
 import type { DsStatistics } from '../ds-statistics.ts';
 import type { ServicePart } from '../service-statistics.ts';
 

@@ -1,22 +1,38 @@
-import type { DeliveryServiceId } from '../../common/ids.ts';
-import type { Log } from '../../common/log.ts';
-import { dateText } from '../history/causes/texts.ts';
-import { TimeWithoutVerdicts } from '../history/causes/without-verdicts.ts';
-import { CDN_STEP_MS, cacheStepMs } from '../history/trends.ts';
-import type { CombinedCache } from '../peers/combined-states.ts';
-import { shownValues } from './cache-values.ts';
-import { failedPolls } from './failed-polls.ts';
-import type { Served } from './served.ts';
-import { usageOf } from './usage.ts';
+import type { DeliveryServiceId } from '../../../common/ids.ts';
+import type { Log } from '../../../common/log.ts';
+import type { Usage } from '../../api/web-ui-routes.ts';
+import type { DistributedMode } from '../../fleet/distributed-mode.ts';
+import type { Peering } from '../../fleet/peering/peering.ts';
+import type { CombinedCache, CombinedStates } from '../../peers/combined-states.ts';
+import type { Statistics } from '../../stats/statistics.ts';
+import type { CacheValues } from '../cache-columns.ts';
+import { dateText } from '../causes/texts.ts';
+import { TimeWithoutVerdicts } from '../causes/without-verdicts.ts';
+import type { CdnHistory } from '../cdn-history.ts';
+import { CDN_STEP_MS, cacheStepMs } from '../trends.ts';
 
 export const TICK_MS = 1000;
+
+export interface RecorderSource {
+  readonly cdnHistory: CdnHistory;
+  readonly combined: CombinedStates;
+  readonly statistics: Statistics;
+  readonly peering: Pick<Peering, 'quorumProblem'>;
+  readonly groups: Pick<DistributedMode, 'blindReason' | 'isUnknown'> | null;
+  readonly monitorName: () => string;
+  readonly gateClosedReason: () => string | null;
+  readonly healthIntervalMs: () => number;
+  readonly failedPolls: () => string | null;
+  readonly valuesOf: (cache: CombinedCache) => CacheValues;
+  readonly usage: () => Usage;
+}
 
 /**
  * Adds the parts of the history that no event reports: trends, uptime, changes of delivery services, and the times
  * without verdicts.
  */
 export class HistoryRecorder {
-  readonly #served: Served;
+  readonly #source: RecorderSource;
   readonly #log: Log;
   /** Due times on the monotonic clock, or null while the monitor is not watching. */
   #dueMs: Record<'uptime' | 'cdn' | 'caches', number> | null = null;
@@ -24,24 +40,24 @@ export class HistoryRecorder {
   #unknownDueMs = 0;
   readonly #withoutVerdicts: TimeWithoutVerdicts;
 
-  constructor(served: Served, log: Log) {
-    this.#served = served;
+  constructor(source: RecorderSource, log: Log) {
+    this.#source = source;
     this.#log = log;
     this.#withoutVerdicts = new TimeWithoutVerdicts(
       (entry) =>
-        served.cdnHistory.log.add({
+        source.cdnHistory.log.add({
           ...entry,
           subject: 'monitor',
-          name: served.monitorName(),
+          name: source.monitorName(),
           cachegroup: null,
         }),
-      () => failedPolls(served.states.sorted),
+      source.failedPolls,
     );
   }
 
   /** Records what is due. Call it every `TICK_MS`. */
   record(nowMs: number, monotonicNowMs: number): void {
-    const { cdnHistory, combined, peering, groups, gateClosedReason } = this.#served;
+    const { cdnHistory, combined, peering, groups, gateClosedReason } = this.#source;
     const [closed, { watched }] = [gateClosedReason() ?? groups?.blindReason ?? null, cdnHistory];
     const hasJumped = watched.hasJumped(nowMs);
     if (hasJumped)
@@ -60,7 +76,7 @@ export class HistoryRecorder {
   }
 
   #watch(nowMs: number, monotonicNowMs: number): void {
-    const { cdnHistory, combined, groups, healthIntervalMs } = this.#served;
+    const { cdnHistory, combined, groups, healthIntervalMs, valuesOf, usage } = this.#source;
     this.#unknownDueMs = 0;
     // Traffic is a rate, so the first polls have none.
     const firstPointMs = monotonicNowMs + Math.min(CDN_STEP_MS, 2 * healthIntervalMs());
@@ -71,7 +87,6 @@ export class HistoryRecorder {
       dueMs[part] = monotonicNowMs + stepMs - TICK_MS / 2;
       return true;
     };
-    const valuesOf = ({ state }: CombinedCache) => shownValues(this.#served, state);
     cdnHistory.watched.watch(nowMs);
     cdnHistory.recordServices(combined.deliveryServices, (id) => this.#whyDown(id), nowMs);
     if (isDue('uptime', CDN_STEP_MS))
@@ -80,14 +95,13 @@ export class HistoryRecorder {
         (cache) => (groups?.isUnknown(cache.monitored.name) ? null : valuesOf(cache)),
         nowMs,
       );
-    if (isDue('cdn', CDN_STEP_MS))
-      cdnHistory.trends.addCdnPoint(combined.sorted, usageOf(this.#served), nowMs);
+    if (isDue('cdn', CDN_STEP_MS)) cdnHistory.trends.addCdnPoint(combined.sorted, usage(), nowMs);
     if (!isDue('caches', cacheStepMs(combined.sorted.length))) return;
     cdnHistory.trends.addCachePoints(combined.sorted, valuesOf, nowMs);
     cdnHistory.expire(combined, nowMs);
   }
 
   #whyDown(id: DeliveryServiceId): string {
-    return this.#served.statistics.services.get(id)?.error || 'no cache is available';
+    return this.#source.statistics.services.get(id)?.error || 'no cache is available';
   }
 }

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { recordingLog } from '../../common/kube/testing/harness.ts';
-import { monitor, START_MS } from '../history/testing/monitor.ts';
-import { HistoryRecorder, TICK_MS } from './history-recorder.ts';
-import type { Served } from './served.ts';
+import { recordingLog } from '../../../common/kube/testing/harness.ts';
+import { monitor, START_MS } from '../testing/monitor.ts';
+import { HistoryRecorder, type RecorderSource, TICK_MS } from './recorder.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -14,8 +13,9 @@ for (const jumpMs of [-2 * HOUR_MS, 30 * 24 * HOUR_MS]) {
     const served = {
       ...{ cdnHistory: history, combined, states, groups: null },
       ...{ peering: { quorumProblem: () => null }, gateClosedReason: () => null },
+      usage: () => ({}),
       healthIntervalMs: () => HOUR_MS,
-    } as unknown as Served;
+    } as unknown as RecorderSource;
     const log = recordingLog();
     const recorder = new HistoryRecorder(served, log);
     for (let ms = 0; ms <= 20_000; ms += TICK_MS)

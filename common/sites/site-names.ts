@@ -1,6 +1,6 @@
 /** Another site appears as one group, whose only members are its URLs. */
 
-import { type GroupName, groupName } from '../../../common/ids.ts';
+import { type GroupName, groupName } from '../ids.ts';
 
 const SUFFIX = ' (site)';
 

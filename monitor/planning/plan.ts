@@ -1,19 +1,24 @@
-import type { MonitorName } from '../common/ids.ts';
-import { withHttpsPorts } from '../common/snapshot/cr-config.ts';
-import type { CrConfigServices } from '../common/snapshot/cr-config-services.ts';
-import type { Snapshot } from '../common/snapshot/monitoring.ts';
-import type { Family } from '../common/snapshot/polling-protocols.ts';
-import type { MonitorSettings } from './config/settings.ts';
-import { planPeers } from './fleet/links/peer-targets.ts';
-import { type AssignmentState, markFarCaches, markFarTargets, planGroups } from './fleet/plans/group-plan.ts';
-import type { Plan } from './fleet/plans/plan.ts';
-import { planVerdicts } from './fleet/plans/verdicts-plan.ts';
-import { missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
-import { parameterWarnings } from './pipeline/parameter-warnings.ts';
-import { sharedUrlWarnings } from './pipeline/shared-url-warnings.ts';
-import { slipWarnings } from './pipeline/slip-warnings.ts';
-import { unusableLimitWarnings } from './pipeline/unusable-limits.ts';
-import { pollingParameters } from './poll/polling-parameters.ts';
+import type { MonitorName } from '../../common/ids.ts';
+import { withHttpsPorts } from '../../common/snapshot/cr-config.ts';
+import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
+import type { Snapshot } from '../../common/snapshot/monitoring.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import type { MonitorSettings } from '../config/settings.ts';
+import { planPeers } from '../fleet/links/peer-targets.ts';
+import {
+  type AssignmentState,
+  markFarCaches,
+  markFarTargets,
+  planGroups,
+} from '../fleet/plans/group-plan.ts';
+import type { Plan } from '../fleet/plans/plan.ts';
+import { planVerdicts } from '../fleet/plans/verdicts-plan.ts';
+import { missingFamilyWarnings, planHealth } from '../pipeline/cache-plan.ts';
+import { pollingParameters } from '../poll/polling-parameters.ts';
+import { parameterWarnings } from './parameter-warnings.ts';
+import { sharedUrlWarnings } from './shared-url-warnings.ts';
+import { slipWarnings } from './slip-warnings.ts';
+import { unusableLimitWarnings } from './unusable-limits.ts';
 
 export interface PlanInput {
   readonly snapshot: Snapshot;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { AssignmentDocument } from '../common/assignment/document.ts';
-import { cachegroupName, cacheName, cdnName, groupName, monitorName } from '../common/ids.ts';
-import { decodeCrConfig } from '../common/snapshot/cr-config.ts';
-import { decodeMonitoring } from '../common/snapshot/decode-monitoring.ts';
-import { recordedDocument } from '../common/traffic-ops/testing/recorded.ts';
-import { type AssignmentState, MissingAssignmentError } from './fleet/plans/group-plan.ts';
+import type { AssignmentDocument } from '../../common/assignment/document.ts';
+import { cachegroupName, cacheName, cdnName, groupName, monitorName } from '../../common/ids.ts';
+import { decodeCrConfig } from '../../common/snapshot/cr-config.ts';
+import { decodeMonitoring } from '../../common/snapshot/decode-monitoring.ts';
+import { recordedDocument } from '../../common/traffic-ops/testing/recorded.ts';
+import { type AssignmentState, MissingAssignmentError } from '../fleet/plans/group-plan.ts';
+import { cacheServer, settings, snapshotOf } from '../testing/configs.ts';
 import { type PlanInput, planMonitoring } from './plan.ts';
-import { cacheServer, settings, snapshotOf } from './testing/configs.ts';
 
 const snapshot = snapshotOf({
   caches: [cacheServer(cacheName('edge-1')), cacheServer(cacheName('edge-2'), { status: 'OFFLINE' })],

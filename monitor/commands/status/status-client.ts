@@ -4,13 +4,13 @@ import https from 'node:https';
 import { requestProblem } from '../../../common/http/connections.ts';
 import { trustContext } from '../../../common/http/trust.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
-import { EXIT, StatusError } from './exit-codes.ts';
+import { CommandError, EXIT } from './exit-codes.ts';
 import type { MonitorAddress } from './monitor-address.ts';
 
 /** More than twice the table of 100,000 caches that are all down. */
 const MAX_BODY_BYTES = 128 * 2 ** 20;
 
-export class MonitorClient {
+export class StatusClient {
   readonly address: MonitorAddress;
   /** Ends all requests. */
   readonly signal: AbortSignal;
@@ -30,12 +30,12 @@ export class MonitorClient {
    *
    * @param route has no leading slash
    * @param member one that the document must have
-   * @throws {StatusError} saying what failed and what to do
+   * @throws {CommandError} saying what failed and what to do
    */
   async read<Document>(route: string, member: keyof Document & string): Promise<Document> {
     const url = new URL(route, this.address.url);
-    const failure = (problem: string): StatusError =>
-      new StatusError(EXIT.noAnswer, `cannot read ${withoutCredentials(url.href)}: ${problem}`);
+    const failure = (problem: string): CommandError =>
+      new CommandError(EXIT.noAnswer, `cannot read ${withoutCredentials(url.href)}: ${problem}`);
     const { status, text } = await this.#fetch(url).catch((error: unknown) => {
       throw failure(this.#explain(error));
     });

@@ -1,8 +1,13 @@
 /** Finds out the snapshot of a Go monitor or an earlier release, from the routes that it has. */
 import { cachegroupName, cacheName } from '../../../common/ids.ts';
 import { Fields } from '../../../common/json/fields.ts';
+import type {
+  ChangedCaches,
+  SnapshotState,
+  StateRequest,
+  TrialState,
+} from '../../api/snapshot-state-route.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
-import type { ChangedCaches, SnapshotState, StateRequest, TrialState } from './state-format.ts';
 
 /** The part of the error by which version 0.3.0 reports a failed trial. */
 const FAILED_TRIAL =
@@ -20,7 +25,11 @@ export async function fetchOlderState(
   const served = entries.findLast(isAccepted);
   if (served === undefined) throw new Unreadable('it has accepted no snapshot');
   return {
-    ...{ version: 1, monitor, id: String(dateOf(served)), changedDate: dateOf(served), isMoving: false },
+    version: 1,
+    monitor,
+    id: String(dateOf(served)),
+    changedDate: dateOf(served),
+    isMoving: false,
     cdn: served.object('stats').string('CDN_name'),
     trial: trialOf(monitor, entries.at(-1) ?? served),
     caches: since === undefined ? undefined : cachesOf(new Fields(await get('/api/monitor-config'), '')),
