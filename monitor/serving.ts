@@ -1,6 +1,6 @@
 import { stackOf } from '../common/log.ts';
 import { monotonicNow } from '../common/time.ts';
-import { NEWS_ROUTE } from './api/paths.ts';
+import { announcementOf, NEWS_ROUTE } from './api/paths.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import type { SitePem } from './fleet/links/certificate.ts';
 import type { GateScope } from './health/readiness-gate.ts';
@@ -156,6 +156,7 @@ export class Serving {
   #dataOptions(): Omit<DataOptions, 'routes' | 'streams'> {
     const { served, logs, gateClosedReason, onError } = this.#options;
     return {
+      announcement: announcementOf(served.groups !== null),
       requestCounters: this.#requestCounters,
       gateClosedReason,
       onError,

@@ -7,3 +7,16 @@ export const HISTORY_ROUTE = '/api/history';
 export const SNAPSHOT_STATE_ROUTE = '/api/snapshot-state';
 export const SECOND_OPINION_ROUTE = '/api/second-opinion';
 export const NEWS_ROUTE = '/api/verdict-news';
+
+/** The routes that a monitor may lack, by its release or by its mode. */
+const IN_BOTH_MODES = [HISTORY_ROUTE, SNAPSHOT_STATE_ROUTE, SECOND_OPINION_ROUTE];
+export const OPTIONAL_ROUTES = [OBSERVATIONS_ROUTE, VALUES_ROUTE, ...IN_BOTH_MODES];
+
+/** In each response on such a route, this header announces those that the monitor has. */
+export const ROUTES_HEADER = 'tm-routes';
+
+export const announcementOf = (isDistributed: boolean): string =>
+  (isDistributed ? OPTIONAL_ROUTES : IN_BOTH_MODES).join().replaceAll('/api/', '');
+
+export const announcedRoutes = (header: string): readonly string[] =>
+  header.split(',').map((name) => `/api/${name.trim()}`);

@@ -68,7 +68,7 @@ export class OpinionClient {
           this.#lateMs.set(name, monotonicNow());
           break;
         }
-        if (isUnknownRoute(error)) missing.add(url, SECOND_OPINION_ROUTE);
+        if (isUnknownRoute(error)) missing.refused(url, SECOND_OPINION_ROUTE);
       }
     }
     return null;

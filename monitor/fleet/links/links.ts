@@ -58,7 +58,7 @@ export interface LinksOptions {
   readonly now?: () => number;
 }
 
-/** What all requests to other monitors share: the client, the choice of a member, and what each one's version lacks. */
+/** What all requests to other monitors share: the client, the choice of a member, and the routes that each one lacks. */
 export class Links {
   readonly client: MonitorClient;
   readonly missing: MissingRoutes;
@@ -67,8 +67,8 @@ export class Links {
 
   constructor({ self, userAgent, sitePem, now = monotonicNow }: LinksOptions) {
     this.#self = self;
-    this.client = new MonitorClient(userAgent, sitePem);
     this.missing = new MissingRoutes(now);
+    this.client = new MonitorClient(userAgent, sitePem, this.missing);
   }
 
   /** Links to these groups from now on. A link stays the same object while its members are the same. */

@@ -2,11 +2,13 @@ import type { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { createGunzip, gunzipSync } from 'node:zlib';
 import { Deadline, type HttpResponse, type RequestOptions } from '../../../common/http/client.ts';
+import { ROUTES_HEADER } from '../../api/paths.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import { DeadlineError } from '../../poll/fetch-failure.ts';
 import { secureUrl } from '../../poll/redirect.ts';
 import type { SitePem } from './certificate.ts';
 import { LISTENER_TIMEOUTS } from './change-listener.ts';
+import type { MissingRoutes } from './missing-routes.ts';
 import { type Getter, MonitorClients } from './site-client.ts';
 
 /** The history of one cache makes a long line, but an endless line must not fill the memory. */
@@ -42,9 +44,11 @@ export interface LinesOptions {
 /** Sends requests to other monitors and sites. Each running request has its own connection, so none delays another. */
 export class MonitorClient {
   readonly #pools: Readonly<Record<'own' | 'forClients' | 'listeners', MonitorClients>>;
+  readonly #missing: MissingRoutes | undefined;
   readonly #headers: Readonly<Record<string, string>>;
 
-  constructor(userAgent: string, sitePem?: () => SitePem) {
+  constructor(userAgent: string, sitePem?: () => SitePem, missing?: MissingRoutes) {
+    this.#missing = missing;
     const idle = { idleTimeoutMs: IDLE_TIMEOUT_MS };
     this.#pools = {
       own: new MonitorClients(idle, sitePem),
@@ -65,7 +69,7 @@ export class MonitorClient {
     try {
       deadline.start(timeoutMs);
       const request = { headers: this.#headers, keepAlive, signal: deadline.signal };
-      const { headers, body } = await requestMonitor(this.#pools.own.for(url), url, request);
+      const { headers, body } = await this.#get(this.#pools.own.for(url), url, request);
       onResponse?.();
       renew();
       const chunks: Buffer[] = [];
@@ -119,20 +123,34 @@ export class MonitorClient {
     await Promise.all(Object.values(this.#pools).map((pool) => pool.close()));
   }
 
+  /**
+   * Sends a request to another monitor. Like a peer poll, it follows that monitor's redirect to HTTPS.
+   *
+   * @throws StatusError if the status is not 200
+   */
+  async #get(client: Getter, url: string, options: RequestOptions): Promise<HttpResponse> {
+    const response = await client.get(url, options);
+    this.#missing?.readAnnouncement(url, response.headers[ROUTES_HEADER]);
+    if (response.statusCode === 200) return response;
+    const { statusCode, headers, body } = response;
+    body.on('error', () => {});
+    body.destroy();
+    const location = headers['location'];
+    const secure = secureUrl(typeof location === 'string' ? location : undefined, url);
+    if (secure === null) throw new StatusError(statusCode);
+    return this.#get(client, secure, options);
+  }
+
   async #open(url: string, signal: AbortSignal, options: LinesOptions): Promise<Readable> {
     const { timeoutMs, keepAlive = true, isForClient } = options;
     const deadline = new Deadline((ms) => new Error(`no answer within ${ms} ms`));
     deadline.start(timeoutMs);
-    const { headers, body } = await requestMonitor(
-      this.#pools[isForClient ? 'forClients' : 'own'].for(url),
-      url,
-      {
-        headers: this.#headers,
-        bodyTimeoutMs: timeoutMs,
-        keepAlive,
-        signal: AbortSignal.any([signal, deadline.signal]),
-      },
-    ).finally(() => deadline.release());
+    const { headers, body } = await this.#get(this.#pools[isForClient ? 'forClients' : 'own'].for(url), url, {
+      headers: this.#headers,
+      bodyTimeoutMs: timeoutMs,
+      keepAlive,
+      signal: AbortSignal.any([signal, deadline.signal]),
+    }).finally(() => deadline.release());
     if (headers['content-encoding'] !== 'gzip') return body;
     const gunzip = createGunzip();
     body.on('error', (error) => gunzip.destroy(error));
@@ -188,24 +206,7 @@ export class MissingRouteError extends Error {
 /** These concern one request: it was unreadable, too slow, too long or one too many. */
 const PASSING_STATUSES: readonly number[] = [400, 408, 413, 414, 429, 431];
 
-/** Returns true if a monitor lacks the route. A Go monitor may answer with its web page. */
+/** Returns true if a monitor that announces nothing seems to lack the route. A Go monitor may answer with its web page. */
 export const isUnknownRoute = (error: unknown): boolean =>
   error instanceof Unreadable ||
   (error instanceof StatusError && error.status < 500 && !PASSING_STATUSES.includes(error.status));
-
-/**
- * Sends a request to another monitor. Like a peer poll, it follows that monitor's redirect to HTTPS.
- *
- * @throws StatusError if the status is not 200
- */
-async function requestMonitor(client: Getter, url: string, options: RequestOptions): Promise<HttpResponse> {
-  const response = await client.get(url, options);
-  if (response.statusCode === 200) return response;
-  const { statusCode, headers, body } = response;
-  body.on('error', () => {});
-  body.destroy();
-  const location = headers['location'];
-  const secure = secureUrl(typeof location === 'string' ? location : undefined, url);
-  if (secure === null) throw new StatusError(statusCode);
-  return requestMonitor(client, secure, options);
-}

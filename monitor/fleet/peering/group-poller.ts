@@ -228,7 +228,7 @@ export class GroupPoller {
     void fetchReport(target.group, member, isEarly).then((outcome) => {
       if (outcome.kind === 'report') links.missing.delete(member.url, OBSERVATIONS_ROUTE);
       else if (outcome.isUnknownRoute || !this.#sendsReports(member))
-        links.missing.add(member.url, OBSERVATIONS_ROUTE);
+        links.missing.refused(member.url, OBSERVATIONS_ROUTE);
       if (!this.#sendsReports(member)) fetchVerdicts();
       else done(outcome);
     });

@@ -140,7 +140,8 @@ export class Contacts {
         return state;
       } catch (error) {
         if (!lacksRoute(error)) throw error;
-        missing.add(url, SNAPSHOT_STATE_ROUTE);
+        missing.refused(url, SNAPSHOT_STATE_ROUTE);
+        if (!missing.has(url, SNAPSHOT_STATE_ROUTE)) throw error;
       }
     }
     return fetchOlderState(name, request, get);

@@ -288,7 +288,7 @@ export class ValuesExchange {
         log.warning(
           `cannot use the cache values from ${url}: ${error.message}; the web UI may lack load and traffic of its caches, verdicts are not affected; check that this is a monitor of this CDN`,
         );
-      if (error instanceof MissingRouteError) links.missing.add(url, VALUES_ROUTE);
+      if (error instanceof MissingRouteError) links.missing.refused(url, VALUES_ROUTE);
       this.#failures.set(url, error);
       return null;
     }

@@ -205,7 +205,7 @@ export class HistoryKeeper {
       } catch (error) {
         if (this.#stopped.signal.aborted) return;
         if (error instanceof NoHistoryError || (error instanceof StatusError && isUnknownRoute(error)))
-          links.missing.add(url, HISTORY_ROUTE);
+          links.missing.refused(url, HISTORY_ROUTE);
         else log.info(`cannot get the history of monitor ${name}: ${requestProblem(error)}; trying others`);
       } finally {
         ended.abort();

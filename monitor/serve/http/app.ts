@@ -3,6 +3,7 @@ import express, { type Request, type Response } from 'express';
 import { messageOf } from '../../../common/log.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
+import { OPTIONAL_ROUTES, ROUTES_HEADER } from '../../api/paths.ts';
 import type { GateScope } from '../../health/readiness-gate.ts';
 import type { AccessRecord } from '../../log/lines.ts';
 import { LargeResponses, type MakeReply } from './large-responses.ts';
@@ -44,6 +45,8 @@ export interface RouteRequest {
 
 export interface DataOptions {
   readonly routes: readonly Route[];
+  /** The value of `ROUTES_HEADER`. */
+  readonly announcement?: string;
   /** Event streams, keyed by path. The gate, the write timeout and compression do not apply to them. */
   readonly streams: ReadonlyMap<string, RequestListener>;
   /** Returns the reason why data routes respond 503, or null if the gate is open. */
@@ -140,6 +143,7 @@ type DataHandler = (request: IncomingMessage, response: ServerResponse, url: str
 function dataHandler(route: Route, options: DataOptions): DataHandler {
   const count = options.requestCounters.counterOf(route.path);
   const large = new LargeResponses();
+  const announcement = OPTIONAL_ROUTES.includes(route.path) ? options.announcement : undefined;
   let loggedMs = Number.NEGATIVE_INFINITY;
   const logError = (url: string, refusal: string): void => {
     const nowMs = performance.now();
@@ -149,6 +153,7 @@ function dataHandler(route: Route, options: DataOptions): DataHandler {
   };
   return (request, response, url) => {
     setWriteTimeout(response, options.writeTimeoutMs());
+    if (announcement !== undefined) response.setHeader(ROUTES_HEADER, announcement);
     logAccess(request, response, url, options);
     options.requestCounters.peers.count(route.path, request, response);
     const closed = route.isUngated === true ? null : gateClosedReasonFor(url, options);
