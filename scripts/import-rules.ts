@@ -50,7 +50,16 @@ const layers: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Released entry points that must stay in a bottom layer. They count as the top one. */
-const entryPoints: readonly string[] = ['sim/demo.ts', 'sim/index.ts'];
+const entryPoints: readonly string[] = [
+  'sim/demo.ts',
+  'sim/index.ts',
+  'sim/acting-operator.ts',
+  'sim/behaviours.ts',
+  'sim/director.ts',
+  'sim/monitor-files.ts',
+  'sim/scenario-script.ts',
+  'sim/traffic-counter.ts',
+];
 
 /** Earlier layers that a folder must not import either, because data flows the other way or does not concern it. */
 const mayNotImport: Readonly<Record<string, readonly string[]>> = {
@@ -173,7 +182,7 @@ type Layers = ReadonlyMap<string, { readonly name: string; readonly index: numbe
 function layersOf(file: string): Layers {
   const folders = file.split('/').slice(0, -1);
   if (layers[folders[0] ?? ''] === undefined) return new Map();
-  if (entryPoints.includes(file)) return new Map([[folders.join('/'), { name: file, index: Infinity }]]);
+  if (entryPoints.includes(file)) return new Map([[folders.join('/'), { name: 'entry', index: Infinity }]]);
   return new Map(
     folders.map((_, depth) => {
       const parent = folders.slice(0, depth + 1).join('/');

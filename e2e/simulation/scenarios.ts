@@ -70,3 +70,10 @@ export function starve(cdn: SimulatedCdn, monitor: SimulatedMonitor, gapMs: numb
   monitor.machine.stalledUntilMs = cdn.clock.nowMs + gapMs - 5;
   cdn.clock.after(gapMs, () => starve(cdn, monitor, gapMs, forMs - gapMs));
 }
+
+/** Keeps a monitor reporting, but lets it start no probes and second opinions. */
+export function stopTicks(monitor: SimulatedMonitor): void {
+  const verdicts = monitor.read((mode) => mode.verdicts);
+  const run = verdicts.run.bind(verdicts);
+  verdicts.run = (input) => input.kind !== 'tick' && run(input);
+}

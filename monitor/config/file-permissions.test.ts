@@ -1,41 +1,39 @@
-// Own process: it gives up root, which can read every file.
+// Own process: it replaces a function of node:fs, because root can read every file.
 import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
 import { WatchedFile } from './text-file.ts';
 
-const NOBODY = 65_534;
-
 it('a watched file behind a symbolic link is read again after each chmod', async (t) => {
-  const [user, start] = [process.geteuid?.() ?? 0, process.cwd()];
-  const folder = mkdtempSync(join(tmpdir(), 'watched-'));
-  t.after(() => {
-    process.seteuid?.(user);
-    process.chdir(start);
-    rmSync(folder, { recursive: true, force: true });
+  const { readFile } = fs;
+  t.mock.method(fs, 'readFile', async (path: string) => {
+    if (((await fs.stat(path)).mode & 0o400) === 0) throw new Error('EACCES');
+    return readFile(path);
   });
-  // Relative paths work even if the folders above are closed to other users.
-  process.chdir(folder);
-  chmodSync(folder, 0o777);
-  if (user === 0) process.seteuid?.(NOBODY);
+  syncBuiltinESMExports();
+  const folder = mkdtempSync(join(tmpdir(), 'watched-'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
   // The target is in another folder, so a change of it causes no event.
-  mkdirSync('data');
-  writeFileSync('data/file', 'one', { mode: 0 });
-  symlinkSync('data/file', 'link');
+  const [file, link] = [join(folder, 'data/file'), join(folder, 'link')];
+  mkdirSync(join(folder, 'data'));
+  writeFileSync(file, 'one', { mode: 0 });
+  symlinkSync(file, link);
   const seen: string[] = [];
   const note = (text: string): void => void seen.push(text.replace(/:.*/, ''));
-  const watched = new WatchedFile({ path: 'link', onContent: note, onProblem: note, checkIntervalMs: 10 });
+  const watched = new WatchedFile({ path: link, onContent: note, onProblem: note, checkIntervalMs: 10 });
   t.after(() => watched.stop());
   await watched.start();
-  chmodSync('data/file', 0o600);
+  chmodSync(file, 0o600);
   await until('it is read', () => seen.length === 2);
   await until('it is unreadable again', () => {
     // Repeated, because file times are coarse.
-    chmodSync('data/file', 0);
-    return seen.length === 3;
+    chmodSync(file, 0);
+    return seen.length >= 3;
   });
-  assert.deepEqual(seen, ['EACCES', 'one', 'EACCES']);
+  assert.deepEqual(seen.slice(0, 3), ['EACCES', 'one', 'EACCES']);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cacheName } from '../../../common/ids.ts';
+import { cacheName, monitorName } from '../../../common/ids.ts';
 import type { Knowledge } from '../../../monitor/fleet/verdicts/knowledge.ts';
 import { askAll } from '../router.ts';
 import {
@@ -235,4 +235,12 @@ describe('the late news of an older monitor keeps its age', () => {
       });
     }
   });
+});
+
+it('a monitor in legacy mode announces that it has no reports, which saves the requests for them', async () => {
+  const cdn = await cdnOf({ modes: { 'a-0': 'legacy' } });
+  cdn.network.traffic.clear();
+  await cdn.run(60_000);
+  const routes = cdn.network.traffic.get(monitorName('a-0')) ?? assert.fail();
+  assert.deepEqual([routes.has('/publish/CrStates'), routes.has('/api/observations')], [true, false]);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cacheName } from '../../../common/ids.ts';
+import { cachegroupName, cacheName } from '../../../common/ids.ts';
 import { type Costs, countCosts } from '../costs.ts';
 import { assertDown, change, forbidDown, keepsDown, started, starve } from '../scenarios.ts';
 import { type CdnOptions, FIRST_SNAPSHOT, SimulatedCdn } from '../simulated-cdn.ts';
@@ -25,15 +25,15 @@ async function pollsOf(cdn: SimulatedCdn, cache: string): Promise<number> {
 
 const NONE = NAMES.map(() => 0);
 
-const checksOf = ({ monitors }: SimulatedCdn): readonly number[] =>
+const opinionsOf = ({ monitors }: SimulatedCdn): readonly number[] =>
   monitors.map(({ monitoring }) => monitoring.extraPolls.total);
 
-/** Freezes a cache, and returns the monitors that keep checking it. */
+/** Freezes a cache, and returns the monitors that keep polling it. */
 async function deputiesOfDead(cdn: SimulatedCdn, cache: string): Promise<readonly SimulatedMonitor[]> {
   change(cdn, cache, { state: 'frozen' });
   assertDown(await cdn.run(9000), [cache]);
-  const before = checksOf(await cdn.run(6000));
-  const after = checksOf(await cdn.run(6000));
+  const before = opinionsOf(await cdn.run(6000));
+  const after = opinionsOf(await cdn.run(6000));
   const deputies = cdn.monitors.filter((_, index) => after[index] !== before[index]);
   assert.equal(deputies.length, 3);
   return deputies;
@@ -153,6 +153,23 @@ describe('deputies', () => {
     assertDown(await cdn.run(9000), ['a1-0', 'a1-1']);
   });
 
+  it('do not delay a verdict in a handover if the second group fails too, although all of them are busy', async (t) => {
+    const cdn = await started(cdnOf({}, 2));
+    const shared = cachegroupName('a1');
+    const groups = cdn.document.groups.map((one) =>
+      one.name === 'b' ? { ...one, cachegroups: [...one.cachegroups, shared] } : one,
+    );
+    cdn.assign({ ...cdn.document, groups });
+    await cdn.run(15_000);
+    for (const busy of await deputiesOfDead(cdn, 'a1-0')) {
+      t.mock.method(busy.monitoring.extraPolls, 'send', () => {});
+      starve(cdn, busy, 200);
+    }
+    await cdn.run(5000);
+    change(cdn, 'a1-1', { state: 'frozen' });
+    assertDown(await cdn.run(12_000), ['a1-0', 'a1-1']);
+  });
+
   it("do not bring a dead member's answer back if they get busy after the wait", async () => {
     const groups = Object.fromEntries(
       ['a', 'b'].map((name) => [name, { members: 2, cachegroups: { [`${name}1`]: 4 } }]),
@@ -165,7 +182,7 @@ describe('deputies', () => {
     await keepsDown(cdn, ['a1-0'], 15_000);
   });
 
-  it('are joined by the next monitors if their checks do not arrive', async (t) => {
+  it('are joined by the next monitors if their second opinions do not arrive', async (t) => {
     const cdn = await started(cdnOf({ groupFailoverMs: 0 }));
     for (const { monitoring } of await deputiesOfDead(cdn, 'a1-0'))
       t.mock.method(monitoring.extraPolls, 'send', () => {});
@@ -175,7 +192,7 @@ describe('deputies', () => {
     assertDown(await cdn.run(18_000), []);
   });
 
-  it('get the time for checks that have to queue', async () => {
+  it('get the time for second opinions that have to queue', async () => {
     const groups = {
       a: { members: 1, cachegroups: { a1: 5000 } },
       b: { members: 1, cachegroups: { b1: 2 } },
@@ -193,7 +210,7 @@ describe('at the start', () => {
     const cdn = cdnOf();
     cdn.reachesTrafficOps = ({ group }) => group !== 'a';
     await cdn.start().run(30_000);
-    assert.deepEqual(checksOf(cdn), NONE);
+    assert.deepEqual(opinionsOf(cdn), NONE);
     assertDown(
       { caches: cdn.caches, alive: (await cdn.run(50_000)).alive.filter(({ group }) => group !== 'a') },
       [],
@@ -225,7 +242,7 @@ describe('a monitor that is short of CPU', () => {
     forbidDown(cdn);
     starve(cdn, cdn.monitors[0] as SimulatedMonitor, 1200);
     await cdn.run(60_000);
-    assert.deepEqual(checksOf(cdn), NONE);
+    assert.deepEqual(opinionsOf(cdn), NONE);
   });
 
   it('waits longer at its start for a group that it has not heard yet', async () => {
@@ -233,7 +250,7 @@ describe('a monitor that is short of CPU', () => {
     cdn.canConnect = (from, to) => from.group !== 'a' && to.group !== 'a';
     for (const monitor of cdn.start().monitors) starve(cdn, monitor, 400);
     await cdn.run(55_000);
-    assert.deepEqual(checksOf(cdn), NONE);
+    assert.deepEqual(opinionsOf(cdn), NONE);
     cdn.canConnect = () => true;
     assertDown(await cdn.run(15_000), []);
   });

@@ -12,6 +12,7 @@ import {
   GROUPS,
   kill,
   started,
+  stopTicks,
 } from '../scenarios.ts';
 import { type CdnOptions, SimulatedCdn } from '../simulated-cdn.ts';
 import type { SimulatedMonitor } from '../simulated-monitor.ts';
@@ -39,17 +40,17 @@ const textOf = ({ monitoring: { states } }: SimulatedMonitor, cache: string): st
 
 /** Runs the CDN, and returns the monitors of other groups that poll or check `a1`. Probes do not count. */
 async function watchChecks(cdn: SimulatedCdn, ms: number): Promise<readonly string[]> {
-  const checkers = new Set<string>();
+  const deputies = new Set<string>();
   for (let passedMs = 0; passedMs < ms; passedMs += 500) {
     for (const one of (await cdn.run(500)).alive) {
       const { name, group } = one;
       const report = one.read((mode) => mode.report(WHOLE_REPORT));
       const rows = report?.caches.flatMap(([cache, , all]) => (A_CACHES.includes(cache) ? all : [])) ?? [];
       const hasOwn = rows.some(([monitor, , flags]) => monitor === 0 && !(flags & FLAGS.LAST_STATE));
-      if (group !== 'a' && hasOwn) checkers.add(name);
+      if (group !== 'a' && hasOwn) deputies.add(name);
     }
   }
-  return [...checkers].sort();
+  return [...deputies].sort();
 }
 
 describe("when the owner's path to a cachegroup is lost", () => {
@@ -373,15 +374,11 @@ it("checks do not keep a dead member's answer in force while the other member se
   }
 });
 
-it('a monitor that hears of a failure before its first tick does not wait for checks forever', async () => {
+it('a monitor that hears of a failure before its first tick does not wait for deputies forever', async () => {
   for (const delayMs of DELAYS_MS) {
     const cdn = await started(cdnOf({ groups: { ...GROUPS, a: { ...GROUPS.a, members: 2 } } }));
-    // The other groups are heard but send no checks, so only the limit ends the wait.
-    for (const monitor of cdn.monitors.slice(2)) {
-      const verdicts = monitor.read((mode) => mode.verdicts);
-      const run = verdicts.run.bind(verdicts);
-      verdicts.run = (input) => input.kind !== 'tick' && run(input);
-    }
+    // The other groups are heard but give no second opinions, so only the limit ends the wait.
+    for (const monitor of cdn.monitors.slice(2)) stopTicks(monitor);
     for (const cache of cdn.caches.slice(0, 1)) cache.state = 'silent';
     await cdn.run(1000 + delayMs);
     cdn.monitors[0]?.kill();

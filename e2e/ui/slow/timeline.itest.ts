@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { groupName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
-import type { Change } from '../../../monitor/history/change-log.ts';
+import type { Change } from '../../../monitor/api/web-ui-routes.ts';
 import { withoutHalf } from '../../../sim/traffic-ops.ts';
 import { missingBrowser } from '../browser.ts';
 import { shows } from '../testing/page-checks.ts';
