@@ -52,7 +52,7 @@ export function newPeering(context: MonitorContext, parts: Parts): Peering {
     sendsReports: (peer) => parts.distributed !== null && parts.links.sendsReports(peer),
     onChange: (change, timeMs) => {
       const caches = parts.distributed === null ? [] : change.caches;
-      const before = caches.map((cache) => flagsOf(cache));
+      const before = caches.map(flagsOf);
       parts.combined.peersChanged(change, timeMs);
       // Older groups may poll any member for the verdicts of the whole group.
       if (caches.some((cache, index) => flagsOf(cache) !== before[index])) parts.notifyPeers();

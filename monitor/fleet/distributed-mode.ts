@@ -288,12 +288,11 @@ export class DistributedMode implements GroupNews {
       newsDelayMs: () => this.peering.newsDelayMs,
       pollsOnRequest: (monitor) => this.#older.pollsOnRequest(monitor),
     });
-    return new VerdictLoop(machine, () => ({
-      ...this.#context,
-      ...this.#parts,
-      groups: this.peering,
-      older: this.#older,
-    }));
+    return new VerdictLoop(machine, () => {
+      const { states, combined, polling, extraPolls } = this.#parts;
+      const [groups, older] = [this.peering, this.#older];
+      return { ...this.#context, states, combined, polling, extraPolls, groups, older };
+    });
   }
 
   #newPeering(isDeveloperMonitor: boolean): GroupPeering {

@@ -30,7 +30,7 @@ export class MissingRoutes {
     }
   }
 
-  /** Notes a response that looks like that to an unknown route. It does not count if it has announced the route. */
+  /** Notes an error that suggests a missing route. It does not count if the response has announced that route. */
   refused(url: string, route: string): void {
     if (this.#routes.get(url + route)?.isMissing !== false) this.#set(url + route, true);
   }
@@ -51,7 +51,7 @@ export class MissingRoutes {
 
   #set(key: string, isMissing: boolean): void {
     const nowMs = this.#now();
-    // A monitor that has not been asked for so long has left the CDN.
+    // A monitor that has not been asked for this long has left the CDN.
     for (const [other, { timeMs }] of this.#routes)
       if (nowMs - timeMs > FORGET_MS) this.#routes.delete(other);
     this.#routes.set(key, { isMissing, timeMs: nowMs });

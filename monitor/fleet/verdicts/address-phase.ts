@@ -16,7 +16,7 @@ export type AddressPhase =
   | 'disputed'
   /** Its pollers fail or are silent, and no deputy has settled the doubt. A dead cache stays here. */
   | 'suspect'
-  /** Its pollers fail or are silent, and the answers of deputies replace theirs. */
+  /** Its pollers fail or are silent, and deputies have an answer or have not polled it yet. */
   | 'covered';
 
 export type AddressEvent = 'doubt' | 'agreement' | 'pollers-fail' | 'pollers-suffice';

@@ -230,9 +230,9 @@ class TrackedAddress {
     this.deadlineMs = deadlineMs;
   }
 
-  setPollersFail(doFail: boolean, nowMs: number): void {
+  setNeedsDeputies(pollersFail: boolean, nowMs: number): void {
     if (!this.needsDeputies) this.deputiesSinceMs = nowMs;
-    this.phase = phaseAfter(this.phase, doFail ? 'pollers-fail' : 'pollers-suffice');
+    this.phase = phaseAfter(this.phase, pollersFail ? 'pollers-fail' : 'pollers-suffice');
   }
 
   get needsDeputies(): boolean {

@@ -43,7 +43,8 @@ export type Input = Readonly<
   | { kind: 'reported'; observations: readonly Observed[] }
   /** Observations that other monitors learn from this one. The rule runs on `caches` even without any. */
   | { kind: 'observed'; observations: readonly Observed[]; caches: readonly ObservedCache[] }
-  /** The second half of a tick. */
+  /** The second half of a retry, and that of a tick. */
+  | { kind: 'overdue'; address: Address }
   | { kind: 'review' }
 >;
 
@@ -61,7 +62,7 @@ export type Effect = Readonly<
   | { kind: 'ask'; groups?: ReadonlySet<GroupName> }
   /** Tells other monitors to ask this one early. */
   | { kind: 'notify' }
-  /** A message to the state machine itself. Its step sees the verdicts that earlier effects have published. */
+  /** A message to the state machine itself. It arrives once the earlier effects have been carried out. */
   | { kind: 'step'; input: Input }
 >;
 

@@ -20,7 +20,7 @@ export interface Observer {
   respondedMs: number;
   /** True while it has not polled all its caches yet. */
   isStarting: boolean;
-  /** True if it takes over the cachegroups for which it is chosen. */
+  /** True if it takes over the cachegroups for which it is chosen. False with `group_failover_ms` 0. */
   takesOver: boolean;
   /** The last time at which it was short of CPU, or had second opinions that could not start yet. */
   busyMs: number;
@@ -45,7 +45,7 @@ export interface Observation {
   readonly result: 'healthy' | 'unhealthy' | 'failed';
   /** The verdict from this poll, as if the cache were REPORTED. The status text of a failure is only the error. */
   readonly verdict: Verdict;
-  /** True for a scheduled poll, false for a second opinion. The first polls of a new poller count as such. */
+  /** True for a scheduled poll, false for a second opinion. False too for the first polls of a new poller. */
   readonly isScheduled: boolean;
   /** True if `atMs` only says when the result was read. The poll may be an interval older. */
   readonly isUndated?: boolean;

@@ -41,7 +41,7 @@ export class OpinionRequests {
     this.#turn += MAX_OPINION_REQUESTS;
   }
 
-  /** Stores the requests of a monitor of this group. Returns true if one of them is news. */
+  /** Stores the requests of a monitor of `group`. Returns true if one of them is news. */
   receive(group: GroupName, requests: readonly OpinionRequest[]): boolean {
     const { caches, network, config, nowMs } = this.#known;
     // Its early report gets one hop to arrive. The wait for the next tick is a part of that.

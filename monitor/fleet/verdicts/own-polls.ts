@@ -80,12 +80,20 @@ export class OwnPolls {
     if (!address.cache.state.toleratesFailure(family)) this.retried(address);
   }
 
-  /** Notes that a poll has had no response for half its timeout. The deputies start their polls now. */
+  /** Notes that a poll has had no response for half its timeout, and is about to be sent again. */
   retried(address: Address): void {
-    const { nowMs } = this.#known;
+    const { effects, nowMs } = this.#known;
     const failures = this.#continueFailures(address, nowMs - address.cache.timeoutMs / 2);
     if (!failures.isConfirmed && failures.count < URGENT_FAILURES) this.#testNetwork(address);
-    failures.retriedMs = failures.latestMs = nowMs;
+    // The tests of the network count only if they were sent before the retry, so that is dated after them.
+    effects.push({ kind: 'step', input: { kind: 'overdue', address } });
+  }
+
+  /** Marks the last answer as overdue. The deputies start their polls now. */
+  markOverdue(address: Address): void {
+    const failures = this.#failures.get(address);
+    if (failures === undefined) return;
+    failures.retriedMs = failures.latestMs = this.#known.nowMs;
     const { own } = address;
     if (own !== null && isAnswer(own)) this.#observe(address, { ...own, sinceMs: failures.sinceMs });
   }

@@ -26,7 +26,10 @@ const MAX_PROBES_PER_TICK = 20;
 /** The number of caches of a cachegroup that are searched for a living one. */
 const MAX_TRIED = 50;
 
-/** Polls single caches to learn about the network. The results are no observations of these caches. All pauses grow with `stretch`. */
+/**
+ * Polls single caches to learn about the network. The results are no observations of these caches. All pauses grow
+ * while CPU is short.
+ */
 export class Probes {
   readonly #known: Knowledge;
   /** The last probe of each path, and the number of failed ones in a row. */

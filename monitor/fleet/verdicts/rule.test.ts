@@ -353,7 +353,7 @@ describe('the wait for checks over the second IP family', () => {
     const [ipv4, ipv6] = [newAddress(cache, 'ipv4', 0), newAddress(cache, 'ipv6', 0)];
     addresses.push(ipv4, ipv6);
     ipv4.startDoubt(3000, NOW);
-    ipv4.setPollersFail(true, NOW);
+    ipv4.setNeedsDeputies(true, NOW);
     ipv6.add(answer, a0.group, answer.atMs);
     ipv6.startDoubt(3000, NOW + 2000);
     return ipv6.deadlineMs - NOW;

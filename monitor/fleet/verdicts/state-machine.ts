@@ -61,6 +61,8 @@ export class StateMachine {
         return this.#review();
       case 'retried':
         return this.#own.scheduledRetry(input.cache, input.family);
+      case 'overdue':
+        return this.#own.markOverdue(input.address);
       case 'polled':
         return this.#own.polled(input.poll, input.response);
       case 'measured':

@@ -52,7 +52,7 @@ type PeerInterval = Pick<VerdictRules, 'peerIntervalMs'>;
 /** News or a request arrives within this time, even if one is lost or goes through a relay. */
 export const twoReportsMs = ({ peerIntervalMs }: PeerInterval): number => 2 * peerIntervalMs;
 
-/** The longest way of news: to another member, to a relay, and from there. */
+/** News takes at most three hops: to another member, to a relay, and from there. */
 export const threeReportsMs = ({ peerIntervalMs }: PeerInterval): number => 3 * peerIntervalMs;
 
 /** News is current for this long. Older changes have expired, or are in the whole reports. */
@@ -72,7 +72,7 @@ export const lateReportsMs = ({ peerIntervalMs }: PeerInterval, reports: number)
 export const roundMs = ({ intervalMs }: VerdictRules, families: number): number => families * intervalMs;
 
 /**
- * Returns the age at which an observation expires. It must outlast the next poll and the way of its news.
+ * Returns the age at which an observation expires. It must outlast the next poll and the hops of its news.
  *
  * @param stretch as in `EventLoopStalls`. A monitor that reads its news late must not take it for missing.
  */

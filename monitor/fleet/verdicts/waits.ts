@@ -1,3 +1,5 @@
+/** Decides which caches need deputies, and how long a verdict waits for them. */
+
 import type { Address } from './address.ts';
 import { DEPUTIES, haveMostDeputiesFailed, silentSinceMs } from './deputies.ts';
 import { hasPoller } from './families.ts';
@@ -35,10 +37,10 @@ export function updatePhase(known: Knowledge, address: Address, facts: Facts): v
     config.groupFailoverMs > 0 &&
     (address.needsDeputies || nowMs - (address.doubtMs ?? nowMs) >= address.cache.timeoutMs) &&
     !observations.some(isReliablePoll);
-  const doFail = isPolled
+  const pollersFail = isPolled
     ? (facts.usesSecondOpinions || lacksProof) && !hasScheduled
     : reviewReports(known, address);
-  address.setPollersFail(status === 'REPORTED' && doFail, nowMs);
+  address.setNeedsDeputies(status === 'REPORTED' && pollersFail, nowMs);
 }
 
 /** Returns true if a cache has had no poller for too long. Otherwise it sets a review for that time. */
@@ -89,7 +91,7 @@ function adjustWait(known: Knowledge, address: Address, sinceMs: number): void {
   if (untilMs > nowMs) address.moveDeadline(Math.min(untilMs, nowMs + SLOW_TICK_MS));
 }
 
-/** Returns true if a whole cachegroup fails its pollers and a few probes that normally pass, and no probe has passed. */
+/** Returns true if a whole cachegroup fails its pollers and a few others that normally reach it, and answers none. */
 function haveMostProbesFailed({ deputies, observers }: Knowledge, address: Address): boolean {
   const { path } = address;
   const silentMs = silentSinceMs(address);

@@ -44,15 +44,15 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
     if (isWaiting) for (const { group } of deputies.of(address)) awaited.add(group);
     awaitsAll ||= isWaiting && silentMs !== null && own?.isScheduled === true;
 
-    const duties = dutiesFor(known, address, silentMs);
-    if (duties.probes) probes.push({ address, sinceMs: deputies.firstSilenceMs(address) ?? NEVER });
+    const tasks = tasksFor(known, address, silentMs);
+    if (tasks.probes) probes.push({ address, sinceMs: deputies.firstSilenceMs(address) ?? NEVER });
     const isRepeated = !observers.hasLost(self, path);
     // The second failure of one cache decides more than the first of another.
     const isFutile = isFailingOn(self, path) && !(isNew && own?.result === 'failed' && !own.isConfirmed);
 
     // A dead cache is down only when both families have failed, so a new doubt covers both.
     for (const one of isNew ? cache.addresses : [address]) {
-      if (duties.polls)
+      if (tasks.polls)
         wanted.push({ address: one, sinceMs, isRepeated: isRepeated && one === address, isFutile });
       const isOwn = one === address && own?.isScheduled === true;
       if (usesSecondOpinions(config) && (isNew || isOwn))
@@ -72,7 +72,7 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
  *
  * @param silentMs the result of `silentSinceMs`
  */
-function dutiesFor(
+function tasksFor(
   known: Knowledge,
   address: Address,
   silentMs: number | null,
