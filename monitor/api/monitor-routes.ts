@@ -15,6 +15,7 @@ import {
 import { DETAILS_ROUTE, NEWS_ROUTE, SECOND_OPINION_ROUTE, VALUES_ROUTE } from './paths.ts';
 import {
   about,
+  amount,
   atMost,
   boolean,
   integer,
@@ -24,7 +25,6 @@ import {
   nullable,
   number,
   object,
-  refined,
   type Shape,
   string,
   type TypeOf,
@@ -36,7 +36,6 @@ const MAX_CACHES = 200_000;
 const MAX_ORIGINS = 10_000;
 
 const poller = { monitor: string(), group: string(), site: nullable(string()) };
-const amount = refined({ ...number(), minimum: 0 }, 'at least 0', (value) => value >= 0);
 const column = <T>(value: Shape<T>, description: string) => atMost(MAX_CACHES, list(value, description));
 const sparseColumn = column(nullable(amount), 'To three significant digits. Null if unknown.');
 

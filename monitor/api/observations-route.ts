@@ -157,12 +157,33 @@ const observationRow = tuple(
   [{ errorsPerMille: natural('The share of 5xx responses.') }],
 );
 
+export const snapshotEntry = object({
+  changes: list(string()),
+  user: string('The user of Traffic Ops who took it, or empty.'),
+});
+
+export type SnapshotEntry = TypeOf<typeof snapshotEntry>;
+
+const MAX_NAME_LENGTH = 253;
+const shortName = refined(string(), 'a short name', ({ length }) => length <= MAX_NAME_LENGTH);
+const wholeTimeMs = (what: string) => refined(timeMs(what), 'an integer', Number.isSafeInteger);
+
+export const startRow = tuple([
+  { monitor: refined(shortName, 'a name', (name) => name !== '') },
+  { startedMs: wholeTimeMs('The start on its own clock') },
+  { ageMs: natural() },
+  { version: shortName },
+  { site: nullable(shortName) },
+]);
+
+export type StartRow = TypeOf<typeof startRow>;
+
 export const observations = object(
   {
     version: integer('Always 1.') as Shape<1>,
     cdn: string(),
     // The times in rows are relative to it, which makes them short.
-    timeMs: refined(timeMs("The sender's clock"), 'an integer', Number.isSafeInteger),
+    timeMs: wholeTimeMs("The sender's clock"),
     cursor: integer('For the next request.'),
     monitors: refined(list(monitorRow, 'The sender is the first.'), 'filled', ({ length }) => length > 0),
     // A healthy verdict has no findings, and version 0.2.0 sends none.
@@ -199,25 +220,9 @@ export const observations = object(
       statuses,
       'Those in a still newer one that is held back. Caches that it lacks keep theirs.',
     ),
-    snapshotEntry: unchecked(
-      about(
-        object({ changes: list(string()), user: string() }),
-        'What that snapshot changed, if the sender knows.',
-      ),
-    ),
+    snapshotEntry: unchecked(about(snapshotEntry, 'What that snapshot changed, if the sender knows.')),
     stays: unchecked(list(stay)),
-    starts: unchecked(
-      list(
-        tuple([
-          { monitor: string() },
-          { startedMs: timeMs('The start on its own clock') },
-          { ageMs: natural() },
-          { version: string() },
-          { site: nullable(string()) },
-        ]),
-        'When the sender and other monitors started. Only in whole reports.',
-      ),
-    ),
+    starts: unchecked(list(startRow, 'When the sender and other monitors started. Only in whole reports.')),
     site: about(
       object(
         {

@@ -87,9 +87,13 @@ export function objectReader<T>(required: Members, optional: Members): Reader<T>
 
 export function rowReader(required: Members, optional: Members): Reader<readonly unknown[]> {
   const cells = readersOf(required, optional);
-  return valueReader<readonly unknown[]>(
-    'a valid row',
-    (row) => Array.isArray(row) && cells.every(({ test }, at) => test(row[at])),
-    (row, offsetMs) => cells.slice(0, row.length).map(({ copy }, at) => copy(row[at], offsetMs)),
-  );
+  return {
+    test: (row) => Array.isArray(row) && cells.every(({ test }, at) => test(row[at])),
+    problemIn(row) {
+      const wrong = Array.isArray(row) && cells.find(({ test }, at) => !test(row[at]));
+      return wrong ? { path: [wrong.name], expected: 'valid' } : { path: [], expected: 'a row' };
+    },
+    copy: (row: unknown[], offsetMs) =>
+      cells.slice(0, row.length).map(({ copy }, at) => copy(row[at], offsetMs)),
+  };
 }

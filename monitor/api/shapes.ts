@@ -71,11 +71,19 @@ export function refined<T>(shape: Shape<T>, expected: string, holds: (value: T) 
   return { ...shape, [READER]: reader };
 }
 
+export const amount = refined({ ...number(), minimum: 0 }, 'at least 0', (value) => value >= 0);
+
 export const atMost = <T>(maxItems: number, shape: Shape<readonly T[]>): Shape<readonly T[]> =>
   refined({ ...shape, maxItems }, `a list of at most ${maxItems} items`, ({ length }) => length <= maxItems);
 
 /** For a member that its user checks, so that an invalid one does not spoil the whole response. */
 export const unchecked = (shape: Shape): Shape => ({ ...shape, [READER]: anyReader });
+
+/** For a member that this release always writes, but that stored data may lack. */
+export const mayBeAbsent = <T>(shape: Shape<T>): Shape<T | undefined> => ({
+  ...shape,
+  [READER]: orAbsent(shape[READER], undefined),
+});
 
 /** The reader accepts any string. */
 export const oneOf = <const T extends string>(values: readonly T[], description?: string) =>

@@ -10,25 +10,30 @@ import {
   type RouteDescription,
   textError,
 } from './operation.ts';
-import { HISTORY_ROUTE } from './paths.ts';
+import { HISTORY_ROUTE, STATISTICS_ROUTE } from './paths.ts';
 import {
   about,
+  amount,
   boolean,
   either,
   integer,
   list,
   map,
+  mayBeAbsent,
   NULL,
   named,
   nullable,
   number,
   object,
   oneOf,
+  refined,
   row,
   type Shape,
-  type Shapes,
   string,
+  type TypeOf,
   timeMs,
+  tuple,
+  unchecked,
 } from './shapes.ts';
 import { cause, cdnPointFields, counters } from './shared-schemas.ts';
 import { cacheFilters, statisticsOfCache } from './statistics-routes.ts';
@@ -45,76 +50,88 @@ const serviceCounters = named(
   ),
 );
 
-const cacheReport = named(
+export const cacheReport = named(
   'CacheReport',
-  row(
-    {
-      cache: string(),
-      from: string('The monitor that polled it.'),
-      polledMs: number('On the same clock as `nowMs`.'),
-      isReporting: boolean(),
-      outBytesPerSecond: number(),
-      capacityKbps: number('The speed of the fastest interface.'),
-      services: serviceCounters,
-    },
-    { monitoredKbps: number('The speed of the monitored interfaces, if it differs.') },
+  tuple(
+    [
+      { cache: refined(string(), 'a name', (name) => name !== '') },
+      { from: string('The monitor that polled it.') },
+      { polledMs: number('On the same clock as `nowMs`.') },
+      { isReporting: boolean() },
+      { outBytesPerSecond: amount },
+      { capacityKbps: about(amount, 'The speed of the fastest interface.') },
+      // There are millions of these values, so they are checked while they are converted.
+      { services: unchecked(serviceCounters) },
+    ],
+    [{ monitoredKbps: about(amount, 'The speed of the monitored interfaces, if it differs.') }],
   ),
 );
 
-const groupStatistics = object({
+export const summedReports = about(
+  object({ caches: list(unchecked(cacheReport)), sum: unchecked(serviceCounters) }),
+  'The caches of one cachegroup and type without their delivery services, and the sum of those.',
+);
+
+export const groupStatistics = object({
   version: integer('Always 1.'),
   cdn: string(),
   monitor: string(),
   nowMs: number("The sender's monotonic clock."),
-  caches: list(
-    either(
-      cacheReport,
-      about(
-        object({ caches: list(cacheReport), sum: serviceCounters }),
-        'The caches of one cachegroup and type without their delivery services, and the sum of those.',
-      ),
-    ),
-    'Each element is on its own line.',
-  ),
+  caches: list(either(cacheReport, summedReports), 'Each element is on its own line.'),
 });
 
-const changeRow = named(
+export const changeRow = named(
   'ChangeRow',
-  row(
-    {
-      timeMs: timeMs('The time'),
-      subject,
-      name: string(),
-      cachegroup: nullable(string()),
-      kind: changeKind,
-      reason: string(),
-      incident: string(),
-      seenBy: nullable(string()),
-    },
-    { details: list(string()), cause },
+  tuple(
+    [
+      { timeMs: timeMs('The time') },
+      { subject },
+      { name: string() },
+      { cachegroup: nullable(string()) },
+      { kind: changeKind },
+      { reason: string() },
+      { incident: string() },
+      { seenBy: mayBeAbsent(nullable(string())) },
+    ],
+    [{ details: list(string()) }, { cause: unchecked(cause) }],
   ),
   'The members of a `Change`.',
 );
 
-const pointRow = named('CdnPointRow', row(cdnPointFields));
+export const stateRow = tuple([
+  { subject },
+  { name: string() },
+  { isAvailable: boolean() },
+  { sinceMs: timeMs('The start') },
+  { isLonger: boolean() },
+]);
 
-const column = (description: string): Shape => ({ ...string(description), contentEncoding: 'base64' });
+const pointRow = named(
+  'CdnPointRow',
+  row({ ...cdnPointFields, usableKbps: mayBeAbsent(cdnPointFields.usableKbps) }),
+);
 
-const columns = (more: Shapes, description: string, optional: Shapes = {}): Shape =>
-  about(
-    object(
-      {
-        timeMs: timeMs('The time'),
-        kbps: column('16 bits: 1,000 times the exponent, plus three digits.'),
-        loads: column('16 bits: load averages in hundredths.'),
-        ...more,
-      },
-      optional,
-    ),
-    `${description} Each column has one little-endian number per element of the last \`names\`.`,
-  );
+const column = (description: string): Shape<string> => ({
+  ...string(description),
+  contentEncoding: 'base64',
+});
 
-const historyLine = object(
+const columns = {
+  timeMs: timeMs('The time'),
+  kbps: column('16 bits: 1,000 times the exponent, plus three digits.'),
+  loads: column('16 bits: load averages in hundredths.'),
+};
+
+const COLUMNS = 'Each column has one little-endian number per element of the last `names`.';
+
+const hour = object(
+  { ...columns, upSeconds: column('16 bits.'), downSeconds: column('16 bits.'), outages: column('16 bits.') },
+  { unknownSeconds: column('16 bits. Absent if all are 0.') },
+);
+
+const sample = object({ ...columns, states: column('8 bits: 0 no verdict, 1 down, 2 available.') });
+
+export const historyLine = object(
   {},
   {
     history: integer('The version of the format, which is 1.'),
@@ -122,37 +139,26 @@ const historyLine = object(
     monitor: string(),
     isComplete: boolean('False while the monitor still waits for the history of another one.'),
     watched: list(period, 'The periods in which a monitor was watching.'),
-    states: list(
-      row({
-        subject,
-        name: string(),
-        isAvailable: boolean(),
-        sinceMs: timeMs('The start'),
-        isLonger: boolean(),
-      }),
+    // A later release may shape the rows of new subjects and kinds differently, so readers skip them first.
+    states: list(unchecked(stateRow)),
+    changes: list(unchecked(changeRow)),
+    cacheChanges: list(unchecked(changeRow), 'The last changes of each cache.'),
+    omitted: list(
+      tuple([{ incident: string() }, { count: integer() }]),
+      'How many changes an incident has lost.',
     ),
-    changes: list(changeRow),
-    cacheChanges: list(changeRow, 'The last changes of each cache.'),
-    omitted: list(row({ incident: string(), count: integer() }), 'How many changes an incident has lost.'),
     points: list(pointRow),
     weekPoints: list(pointRow),
     names: list(string(), 'The caches of the lines `hour` and `sample` that follow.'),
-    hour: columns(
-      { upSeconds: column('16 bits.'), downSeconds: column('16 bits.'), outages: column('16 bits.') },
-      'All caches in one hour, with the peaks of traffic and load.',
-      { unknownSeconds: column('16 bits. Absent if all are 0.') },
-    ),
-    sample: columns(
-      { states: column('8 bits: 0 no verdict, 1 down, 2 available.') },
-      'All caches at one time.',
-    ),
+    hour: about(hour, `All caches in one hour, with the peaks of traffic and load. ${COLUMNS}`),
+    sample: about(sample, `All caches at one time. ${COLUMNS}`),
     end: boolean(),
   },
 );
 
 export const transferRoutes: readonly RouteDescription[] = [
   {
-    path: '/api/group-statistics',
+    path: STATISTICS_ROUTE,
     id: 'getGroupStatistics',
     summary: 'Delivery service counters of the caches that this monitor polls',
     description: 'On the site port, it always has the sums of the whole site.',
@@ -166,7 +172,7 @@ export const transferRoutes: readonly RouteDescription[] = [
     isOnSitePort: true,
   },
   {
-    path: '/api/group-statistics/{document}',
+    path: `${STATISTICS_ROUTE}/{document}`,
     id: 'getGroupCacheStatistics',
     summary: 'Statistics of the caches that this monitor polls',
     description: 'On the site port, it has the caches of the whole site.',
@@ -206,3 +212,7 @@ export const transferRoutes: readonly RouteDescription[] = [
     isOnSitePort: true,
   },
 ];
+
+export type ChangeRow = TypeOf<typeof changeRow>;
+export type StateRow = TypeOf<typeof stateRow>;
+export type HistoryLine = TypeOf<typeof historyLine>;

@@ -4,10 +4,19 @@
  * member. Readers ignore members, elements of rows and kinds of changes that they do not know.
  */
 
-import { isJsonObject } from '../../common/json/fields.ts';
+import { isJsonObject, tryParseJson } from '../../common/json/fields.ts';
 import { getOrCreate } from '../../common/maps.ts';
-import { fits, readCopy } from '../api/reader.ts';
+import { fits, read, readCopy } from '../api/reader.ts';
+import { anything, list } from '../api/shapes.ts';
 import { cause, cdnPointFields, type Explanation } from '../api/shared-schemas.ts';
+import {
+  type ChangeRow,
+  changeRow,
+  type HistoryLine,
+  historyLine,
+  type StateRow,
+  stateRow,
+} from '../api/transfer-routes.ts';
 import { type CdnPoint, CHANGE_KINDS, type Change, SUBJECTS } from '../api/web-ui-routes.ts';
 import type { Hour } from './availability.ts';
 import { type CacheColumns, sharedNames } from './cache-columns.ts';
@@ -19,6 +28,8 @@ import type { Period } from './watched-time.ts';
 
 const VERSION = 1;
 const ROWS_PER_LINE = 500;
+
+const anyRow = list(anything());
 
 export interface HistoryHead {
   readonly cdn: string;
@@ -55,12 +66,9 @@ export function* historyLines(head: HistoryHead, data: HistoryData, afterMs = 0)
   const watched = data.watched.filter(([, toMs]) => toMs >= afterMs);
   yield line({ history: VERSION, ...head });
   yield* rows('watched', watched, ([fromMs, toMs]) => [Math.max(fromMs, afterMs), toMs]);
-  yield* rows('states', data.states, (one) => [
-    ...[one.subject, one.name, one.isAvailable],
-    ...[one.since.timeMs, one.since.isLonger],
-  ]);
-  yield* rows('changes', after(data.changes), changeRow);
-  yield* rows('cacheChanges', after(data.cacheChanges), changeRow);
+  yield* rows('states', data.states, rowOfState);
+  yield* rows('changes', after(data.changes), rowOfChange);
+  yield* rows('cacheChanges', after(data.cacheChanges), rowOfChange);
   yield* rows('omitted', [...data.omitted], (entry) => entry);
   yield* rows('points', after(data.points), pointRow);
   yield* rows('weekPoints', after(data.weekPoints), pointRow);
@@ -73,14 +81,26 @@ export function* historyLines(head: HistoryHead, data: HistoryData, afterMs = 0)
 const base64Of = ({ buffer, byteOffset, byteLength }: ArrayBufferView): string =>
   Buffer.from(buffer, byteOffset, byteLength).toString('base64');
 
-function changeRow(change: Change): readonly unknown[] {
+function rowOfState({ subject, name, isAvailable, since }: KnownState): StateRow {
+  return [subject, name, isAvailable, since.timeMs, since.isLonger];
+}
+
+function rowOfChange(change: Change): ChangeRow {
   const { timeMs, subject, name, cachegroup, kind, reason, incident, seenBy, details, cause } = change;
-  const row = [timeMs, subject, name, cachegroup, kind, reason, incident, seenBy ?? null];
+  const row = [timeMs, subject, name, cachegroup, kind, reason, incident, seenBy ?? null] as const;
   if (cause !== undefined) return [...row, details ?? [], cause];
   return details === undefined ? row : [...row, details];
 }
 
-const pointRow = (point: CdnPoint) => Object.keys(cdnPointFields).map((key) => point[key as keyof CdnPoint]);
+const POINT_KEYS = Object.keys(cdnPointFields) as readonly (keyof CdnPoint)[];
+
+const pointRow = (point: CdnPoint) => POINT_KEYS.map((key) => point[key]);
+
+function pointOf(row: readonly unknown[]): CdnPoint {
+  const point = Object.fromEntries(POINT_KEYS.map((key, at) => [key, row[at]])) as CdnPoint;
+  // Version 0.2.0 records only the link speed.
+  return { ...point, usableKbps: point.usableKbps ?? point.availableCapacityKbps };
+}
 
 export interface Reading {
   readonly cdn: string;
@@ -122,12 +142,10 @@ export class HistoryReader {
     // A full history has 30 MB, and 8 KB for each cache. The CDN may have had more caches than it has now.
     const maxMb = Math.round(128 + this.#reading.caches / 50);
     if (this.#length > maxMb * 2 ** 20) throw new Error(`it is larger than ${maxMb} MB`);
-    if (this.#head === null) this.#head = this.#readHead(parsed(line));
-    else {
-      const members = parsed(line);
-      if (members === null) throw new Error('a line is not a JSON object');
-      for (const [key, value] of Object.entries(members)) this.#readMember(key, value);
-    }
+    const members = tryParseJson(line);
+    if (this.#head === null) this.#head = this.#readHead(members);
+    else if (isJsonObject(members)) this.#add(read(historyLine, members), this.#head.monitor);
+    else throw new Error('a line is not a JSON object');
   }
 
   end(): { readonly head: HistoryHead; readonly data: HistoryData } {
@@ -136,60 +154,62 @@ export class HistoryReader {
     return { head: this.#head, data: this.#data };
   }
 
-  #readHead(head: Readonly<Record<string, unknown>> | null): HistoryHead {
-    if (head?.['history'] === undefined) throw new NoHistoryError('it is not the history of a monitor');
-    const { history, cdn, monitor, isComplete } = head;
+  #readHead(head: unknown): HistoryHead {
+    const history = isJsonObject(head) ? head['history'] : undefined;
+    if (history === undefined) throw new NoHistoryError('it is not the history of a monitor');
     if (history !== VERSION)
       throw new Error(`it has version ${JSON.stringify(history)}, and this monitor reads version ${VERSION}`);
+    const { cdn, monitor, isComplete } = read(historyLine, head);
+    if (cdn === undefined || monitor === undefined)
+      throw new Error('it does not name its CDN and its monitor');
     if (cdn !== this.#reading.cdn)
       throw new Error(`it is of CDN "${this.#text(cdn)}", not "${this.#reading.cdn}"`);
     return { cdn: this.#reading.cdn, monitor: this.#text(monitor), isComplete: isComplete === true };
   }
 
-  #readMember(key: string, value: unknown): void {
+  #add(line: HistoryLine, writer: string): void {
     const data = this.#data;
-    const rows = (): readonly (readonly unknown[])[] => list(value).map(list);
-    if (key === 'watched') for (const [from, to] of rows()) data.watched.push([number(from), number(to)]);
-    else if (key === 'states') for (const row of rows()) data.states.push(...this.#state(row));
-    else if (key === 'changes' || key === 'cacheChanges')
-      for (const row of rows()) data[key].push(...this.#change(row));
-    else if (key === 'omitted')
-      for (const [id, count] of rows()) data.omitted.set(this.#text(id), number(count));
-    else if (key === 'points' || key === 'weekPoints') for (const row of rows()) data[key].push(pointOf(row));
-    else if (key === 'names')
-      this.#names = sharedNames(
-        list(value).map((name) => this.#text(name)),
-        this.#names,
-      );
-    else if (key === 'hour') data.hours.push(this.#hour(Object(value)));
-    else if (key === 'sample') data.samples.push(this.#sample(Object(value)));
-    else if (key === 'end') this.#hasEnded = true;
+    for (const [fromMs, toMs] of line.watched ?? []) data.watched.push([fromMs, toMs]);
+    for (const row of line.states ?? []) data.states.push(...this.#state(row));
+    for (const key of ['changes', 'cacheChanges'] as const)
+      for (const row of line[key] ?? []) data[key].push(...this.#change(row, writer));
+    for (const [incident, count] of line.omitted ?? []) data.omitted.set(this.#text(incident), count);
+    for (const key of ['points', 'weekPoints'] as const)
+      for (const row of line[key] ?? []) data[key].push(pointOf(row));
+    const names = line.names?.map((name) => this.#text(name));
+    if (names) this.#names = sharedNames(names, this.#names);
+    if (line.hour) data.hours.push(this.#hour(line.hour));
+    if (line.sample) data.samples.push(this.#sample(line.sample));
+    if (line.end) this.#hasEnded = true;
   }
 
-  #state([type, name, isAvailable, timeMs, isLonger]: readonly unknown[]): KnownState[] {
-    const since = { timeMs: number(timeMs), isLonger: isLonger === true };
-    if ((type !== 'cache' && type !== 'service') || since.timeMs > this.#reading.latestMs) return [];
-    return [{ subject: type, name: this.#text(name), isAvailable: isAvailable === true, since }];
+  #state(value: unknown): KnownState[] {
+    const [subject] = read(anyRow, value);
+    if (subject !== 'cache' && subject !== 'service') return [];
+    const [, name, isAvailable, timeMs, isLonger] = read(stateRow, value);
+    if (timeMs > this.#reading.latestMs) return [];
+    return [{ subject, name: this.#text(name), isAvailable, since: { timeMs, isLonger } }];
   }
 
-  #change(row: readonly unknown[]): Change[] {
-    const [subject, kind] = [
-      SUBJECTS.find((one) => one === row[1]),
-      CHANGE_KINDS.find((one) => one === row[4]),
-    ];
-    const timeMs = number(row[0]);
-    if (subject === undefined || kind === undefined || timeMs > this.#reading.latestMs) return [];
+  #change(value: unknown, writer: string): Change[] {
+    const cells = read(anyRow, value);
+    const subject = SUBJECTS.find((one) => one === cells[1]);
+    const kind = CHANGE_KINDS.find((one) => one === cells[4]);
+    if (subject === undefined || kind === undefined) return [];
+    const row = read(changeRow, value);
+    const [timeMs] = row;
+    if (timeMs > this.#reading.latestMs) return [];
     const [name, incident] = [this.#text(row[2]), this.#text(row[6])];
     const cachegroup = row[3] === null ? null : this.#text(row[3]);
-    const monitor = this.#text(row[7] ?? this.#head?.monitor);
+    const monitor = this.#text(row[7] ?? writer);
     const seenBy = monitor === this.#reading.self ? undefined : monitor;
-    const told = this.#text(row[5]);
-    const reason = seenBy === undefined ? told : this.#text(told.replaceAll('this monitor', () => seenBy));
+    const text = this.#text(row[5]);
+    const reason = seenBy === undefined ? text : this.#text(text.replaceAll('this monitor', () => seenBy));
     const change = { timeMs, subject, name, cachegroup, kind, reason, incident, seenBy };
     // Only verdicts have a cause, and they have no details.
     if (fits(cause, row[9])) return [{ ...change, cause: this.#cause(row[9]) }];
     if (row[8] === undefined) return [change];
-    const details = list(row[8]).slice(0, MAX_DETAILS);
+    const details = row[8].slice(0, MAX_DETAILS);
     return [{ ...change, details: details.map((line) => this.#text(line)) }];
   }
 
@@ -197,80 +217,43 @@ export class HistoryReader {
     return getOrCreate(this.#causes, JSON.stringify(value), () => readCopy(cause, value));
   }
 
-  #hour(fields: Readonly<Record<string, unknown>>): Hour {
+  #hour(fields: NonNullable<HistoryLine['hour']>): Hour {
     return {
       ...this.#columns(fields),
-      upSeconds: this.#column(fields['upSeconds']),
-      downSeconds: this.#column(fields['downSeconds']),
-      outages: this.#column(fields['outages']),
-      ...(fields['unknownSeconds'] !== undefined && {
-        unknownSeconds: this.#column(fields['unknownSeconds']),
+      upSeconds: this.#column(fields.upSeconds),
+      downSeconds: this.#column(fields.downSeconds),
+      outages: this.#column(fields.outages),
+      ...(fields.unknownSeconds !== undefined && {
+        unknownSeconds: this.#column(fields.unknownSeconds),
       }),
     };
   }
 
-  #sample(fields: Readonly<Record<string, unknown>>): CacheSample {
-    return { ...this.#columns(fields), states: new Uint8Array(this.#bytes(fields['states'], 1)) };
+  #sample(fields: NonNullable<HistoryLine['sample']>): CacheSample {
+    return { ...this.#columns(fields), states: new Uint8Array(this.#bytes(fields.states, 1)) };
   }
 
-  #columns({ timeMs, kbps, loads }: Readonly<Record<string, unknown>>): CacheColumns {
+  #columns({ timeMs, kbps, loads }: NonNullable<HistoryLine['hour' | 'sample']>): CacheColumns {
     return {
-      timeMs: number(timeMs),
+      timeMs,
       names: this.#names,
       kbps: this.#column(kbps),
       loads: this.#column(loads),
     };
   }
 
-  #column(value: unknown): Uint16Array {
+  #column(value: string): Uint16Array {
     return new Uint16Array(this.#bytes(value, 2));
   }
 
-  #bytes(value: unknown, perCache: number): ArrayBuffer {
-    const bytes = Buffer.from(text(value), 'base64');
+  #bytes(value: string, perCache: number): ArrayBuffer {
+    const bytes = Buffer.from(value, 'base64');
     if (bytes.length !== perCache * this.#names.length) throw new Error('a column does not match its names');
     return new Uint8Array(bytes).buffer;
   }
 
-  #text(value: unknown): string {
-    const short = text(value).slice(0, 2 * MAX_REASON_LENGTH);
+  #text(value: string): string {
+    const short = value.slice(0, 2 * MAX_REASON_LENGTH);
     return getOrCreate(this.#texts, short, () => short);
   }
-}
-
-function parsed(line: string): Readonly<Record<string, unknown>> | null {
-  try {
-    const value: unknown = JSON.parse(line);
-    return isJsonObject(value) ? value : null;
-  } catch {
-    return null;
-  }
-}
-
-const pointOf = (row: readonly unknown[]): CdnPoint => ({
-  timeMs: number(row[0]),
-  kbps: number(row[1]),
-  capacityKbps: number(row[2]),
-  availableCapacityKbps: number(row[3]),
-  unmeasured: number(row[4]),
-  available: number(row[5]),
-  down: number(row[6]),
-  // Version 0.2.0 records only the link speed.
-  usableKbps: number(row[7] ?? row[3]),
-});
-
-function number(value: unknown): number {
-  // A `Date` cannot hold a larger number.
-  if (typeof value !== 'number' || Math.abs(value) > 8e15) throw new Error('a number is missing or invalid');
-  return value;
-}
-
-function text(value: unknown): string {
-  if (typeof value !== 'string') throw new Error('a text is missing');
-  return value;
-}
-
-function list(value: unknown): readonly unknown[] {
-  if (!Array.isArray(value)) throw new Error('a list is missing');
-  return value;
 }

@@ -319,8 +319,14 @@ describe('the format', () => {
     [[head.replace('1', '2'), END], /has version 2, and this monitor reads version 1/],
     [[head.replace(':"cdn"', ':"other"'), END], /is of CDN "other", not "cdn"/],
     [[head], /its end is missing/],
-    [[head, '{"changes":[["x"]]}', END], /a number is missing/],
-    [[head, '{"names":["a"]}', '{"sample":{"timeMs":1,"kbps":""}}', END], /does not match its names/],
+    [[head, '{"changes":[["x","cache","a",null,"up","","1",null]]}', END], /invalid timeMs/],
+    [[head, '{"changes":["x"]}', END], /expected a list/],
+    [[head, '{"points":[[1,2,3]]}', END], /invalid points/],
+    [['{"history":1}', END], /does not name its CDN/],
+    [
+      [head, '{"names":["a"]}', '{"sample":{"timeMs":1,"kbps":"","loads":"","states":""}}', END],
+      /does not match its names/,
+    ],
     [[head, ' '.repeat(129 * 2 ** 20)], /larger than 128 MB/],
   ] as const)
     it(`refuses: ${'name' in problem ? `${lines.length} lines of something else` : problem.source}`, () =>

@@ -1,16 +1,15 @@
 import { cacheName, type DeliveryServiceId, deliveryServiceId, monitorName } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
 import { truncated } from '../../common/message-text.ts';
+import { fits, read } from '../api/reader.ts';
+import { amount } from '../api/shapes.ts';
+import { cacheReport, summedReports } from '../api/transfer-routes.ts';
+import { quotable, Unreadable, withErrorPrefix } from '../parse/unreadable.ts';
 import type { CacheReport } from './received-reports.ts';
 import type { SummedReports } from './received-sums.ts';
 import { COUNTERS, MAX_RATE, quantized, RATES } from './service-statistics.ts';
 import { NO_VALUES, type SummedValues } from './summed-values.ts';
 import { COUNTS_PER_SERVICE } from './traffic-counters.ts';
-
-/** Thrown for a document or line from another monitor that cannot be used. */
-export class ReportError extends Error {
-  override readonly name = 'ReportError';
-}
 
 /** Rates are rounded to six decimals, which is the most that any route publishes. */
 const RATE_STEPS = 1e6;
@@ -58,13 +57,13 @@ function servicesText({ deliveryServices, counts, rates }: SummedValues): string
 
 /** Like `readReportLine`, for a line written by `sumLine`. */
 export function readSumLine(line: string, sentMs: number, receivedMs: number): SummedReports {
-  const { caches, sum }: Record<string, unknown> = Object(parsed(line));
-  const invalid = (what: string): ReportError => new ReportError(`${what}: ${excerpt(line)}`);
-  if (!Array.isArray(caches)) throw invalid('a sum must list its caches');
-  const reports = caches.map((fields) => readReport(fields, line, sentMs, receivedMs));
+  const prefix = (): string => `sum ${excerpt(line)}: `;
+  const fields = parsed(line);
+  const { caches, sum } = withErrorPrefix(prefix, () => read(summedReports, fields));
+  const reports = caches.map((row) => readReport(row, sentMs, receivedMs));
   return {
     reports: reports.map((report) => ({ ...report, ...NO_VALUES, isSummed: true })),
-    sum: readServices(sum, invalid),
+    sum: withErrorPrefix(prefix, () => readServices(sum)),
   };
 }
 
@@ -73,25 +72,16 @@ export function readSumLine(line: string, sentMs: number, receivedMs: number): S
  *
  * @param sentMs the time at which it was sent, on the sender's clock
  * @param receivedMs the time at which it was received, on this monitor's clock
- * @throws ReportError if the line is malformed
+ * @throws Unreadable if the line is malformed
  */
 export function readReportLine(line: string, sentMs: number, receivedMs: number): CacheReport {
-  return readReport(parsed(line), line, sentMs, receivedMs);
+  return readReport(parsed(line), sentMs, receivedMs);
 }
 
-function readReport(fields: unknown, line: string, sentMs: number, receivedMs: number): CacheReport {
-  if (!Array.isArray(fields)) throw new ReportError(`a report must be an array, got ${excerpt(line)}`);
-  const [cache, from, polledMs, isReporting, outBytesPerSecond, capacityKbps, services]: unknown[] = fields;
-  if (typeof cache !== 'string' || cache === '')
-    throw new ReportError(`a report must begin with the name of a cache: ${excerpt(line)}`);
-  const invalid = (what: string): ReportError => new ReportError(`report of cache "${cache}": ${what}`);
-  if (typeof from !== 'string') throw invalid('the name of its monitor must be a string');
-  if (typeof polledMs !== 'number') throw invalid('the time of its poll must be a number');
-  if (typeof isReporting !== 'boolean') throw invalid('isReporting must be a boolean');
-  if (!isAmount(outBytesPerSecond)) throw invalid('its rate must be a number, 0 or more');
-  if (!isAmount(capacityKbps)) throw invalid('its capacity must be a number, 0 or more');
-  const monitoredKbps: unknown = fields[7] ?? capacityKbps;
-  if (!isAmount(monitoredKbps)) throw invalid('its monitored capacity must be a number, 0 or more');
+function readReport(row: unknown, sentMs: number, receivedMs: number): CacheReport {
+  const prefix = (): string => (Array.isArray(row) ? `report of cache "${quotable(row[0])}": ` : 'report: ');
+  const [cache, from, polledMs, isReporting, outBytesPerSecond, capacityKbps, services, monitoredKbps] =
+    withErrorPrefix(prefix, () => read(cacheReport, row));
   return {
     cache: cacheName(cache),
     from: monitorName(from),
@@ -100,31 +90,31 @@ function readReport(fields: unknown, line: string, sentMs: number, receivedMs: n
     isReporting,
     outBytesPerSecond: Math.min(outBytesPerSecond, MAX_RATE),
     capacityKbps,
-    monitoredKbps,
-    ...readServices(services, invalid),
+    monitoredKbps: monitoredKbps ?? capacityKbps,
+    ...withErrorPrefix(prefix, () => readServices(services)),
   };
 }
 
-function readServices(services: unknown, invalid: (what: string) => ReportError): SummedValues {
+function readServices(services: unknown): SummedValues {
   if (typeof services !== 'object' || services === null)
-    throw invalid('its delivery services must be an object');
+    throw new Unreadable('its delivery services must be an object');
   const entries: readonly (readonly [id: string, values: unknown])[] = Object.entries(services);
-  if (entries.length > MAX_SERVICES) throw invalid(`more than ${MAX_SERVICES} delivery services`);
+  if (entries.length > MAX_SERVICES) throw new Unreadable(`more than ${MAX_SERVICES} delivery services`);
   const deliveryServices: DeliveryServiceId[] = [];
   const counts = new Uint32Array(entries.length * COUNTS_PER_SERVICE);
   const rates = new Float64Array(entries.length * RATES);
   for (const [service, [id, values]] of entries.entries()) {
     if (!Array.isArray(values) || values.length !== COUNTERS + RATES)
-      throw invalid(`delivery service "${id}" must have ${COUNTERS + RATES} values`);
+      throw new Unreadable(`delivery service "${id}" must have ${COUNTERS + RATES} values`);
     deliveryServices.push(deliveryServiceId(id));
     for (let counter = 0; counter < COUNTERS; counter++) {
       const halves = halvesOf(values[counter]);
-      if (halves === null) throw invalid(`delivery service "${id}" has an invalid counter`);
+      if (halves === null) throw new Unreadable(`delivery service "${id}" has an invalid counter`);
       counts.set(halves, service * COUNTS_PER_SERVICE + counter * 2);
     }
     for (let index = 0; index < RATES; index++) {
       const rate: unknown = values[COUNTERS + index];
-      if (!isAmount(rate)) throw invalid(`delivery service "${id}" has an invalid rate`);
+      if (!fits(amount, rate)) throw new Unreadable(`delivery service "${id}" has an invalid rate`);
       rates[service * RATES + index] = quantized(Math.min(rate, MAX_RATE));
     }
   }
@@ -149,15 +139,12 @@ function halvesOf(value: unknown): readonly [high: number, low: number] | null {
   return count <= MAX_COUNT ? [Number(count >> 32n), Number(count & 0xffffffffn)] : null;
 }
 
-const isAmount = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isFinite(value) && value >= 0;
-
-/** @throws ReportError if the line is not JSON */
+/** @throws Unreadable if the line is not JSON */
 export function parsed(line: string): unknown {
   try {
     return JSON.parse(line);
   } catch (error) {
-    throw new ReportError(`${messageOf(error)}: ${excerpt(line)}`);
+    throw new Unreadable(`${messageOf(error)}: ${excerpt(line)}`);
   }
 }
 

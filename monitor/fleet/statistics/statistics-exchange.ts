@@ -6,15 +6,16 @@ import { isSiteUrl } from '../../../common/sites/site-names.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { oneStep } from '../../../common/work.ts';
+import { STATISTICS_ROUTE } from '../../api/paths.ts';
+import { Unreadable } from '../../parse/unreadable.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import type { PollingParameters } from '../../poll/polling-parameters.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
-import { ReportError } from '../../stats/report-lines.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import type { Link, Links, Member } from '../links/links.ts';
 import type { PeerPollOptions } from '../peering/peer-poller.ts';
 import type { ObservedCaches } from '../verdicts/observed-caches.ts';
-import { GROUP_STATISTICS, type OtherMonitors, ReportReader } from './statistics-format.ts';
+import { type OtherMonitors, ReportReader } from './statistics-format.ts';
 
 /** What the polls of all monitors show. */
 export interface CacheNews
@@ -206,7 +207,7 @@ export class StatisticsExchange implements OtherMonitors {
     const members = (answering.length > 0 ? answering : inTurn.slice(0, 1)).filter((one) => !asked.has(one));
     for (const member of members) {
       const { name } = member;
-      const url = `${member.url}${GROUP_STATISTICS}${target.kind === 'member' ? '' : OF_GROUP}`;
+      const url = `${member.url}${STATISTICS_ROUTE}${target.kind === 'member' ? '' : OF_GROUP}`;
       if (asked.has(member)) return;
       asked.add(member);
       try {
@@ -216,7 +217,7 @@ export class StatisticsExchange implements OtherMonitors {
       } catch (error) {
         if (closed.signal.aborted) return;
         const problem =
-          error instanceof ReportError
+          error instanceof Unreadable
             ? `its statistics from ${url} are not used: ${error.message}`
             : `cannot get its statistics from ${url}: ${requestProblem(error)}`;
         this.#logProblem(name, problem);
@@ -245,7 +246,7 @@ export class StatisticsExchange implements OtherMonitors {
       transfers.add(transfer);
       receivedMs ||= transfer.dataMs;
       bytes += length;
-      if (bytes > MAX_ANSWER_BYTES) throw new ReportError(`they have more than ${MAX_ANSWER_BYTES} bytes`);
+      if (bytes > MAX_ANSWER_BYTES) throw new Unreadable(`they have more than ${MAX_ANSWER_BYTES} bytes`);
       if (transfer.dataMs - transfer.startMs > MAX_TRANSFER_MS)
         throw new Error(`no complete answer within ${MAX_TRANSFER_MS} ms`);
     };

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName, cdnName, deliveryServiceId, monitorName } from '../../../common/ids.ts';
+import { Unreadable } from '../../parse/unreadable.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
-import { ReportError, readReportLine, reportLine } from '../../stats/report-lines.ts';
+import { readReportLine, reportLine } from '../../stats/report-lines.ts';
 import { quantized } from '../../stats/service-statistics.ts';
 import { readReportDocument } from '../../testing/report-document.ts';
 import { reportDocument } from './statistics-format.ts';
@@ -88,12 +89,12 @@ describe('a report of a cache', () => {
   const eleven = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
   const refused: readonly [what: string, line: string, reason: RegExp][] = [
     ['invalid JSON', '["e",', /JSON/],
-    ['not an array', '{"cache":"e"}', /must be an array/],
-    ['no name', '[5,"tm",1,true,0,0,{}]', /name of a cache/],
-    ['no monitor', '["e",null,1,true,0,0,{}]', /report of cache "e": the name of its monitor/],
-    ['no time', '["e","tm","1",true,0,0,{}]', /time/],
-    ['no flag', '["e","tm",1,1,0,0,{}]', /isReporting must be a boolean/],
-    ['a rate below 0', '["e","tm",1,true,-1,0,{}]', /rate/],
+    ['not an array', '{"cache":"e"}', /expected a row/],
+    ['no name', '[5,"tm",1,true,0,0,{}]', /invalid cache/],
+    ['no monitor', '["e",null,1,true,0,0,{}]', /report of cache "e": invalid from/],
+    ['no time', '["e","tm","1",true,0,0,{}]', /invalid polledMs/],
+    ['no flag', '["e","tm",1,1,0,0,{}]', /invalid isReporting/],
+    ['a rate below 0', '["e","tm",1,true,-1,0,{}]', /invalid outBytesPerSecond/],
     ['an infinite capacity', '["e","tm",1,true,0,1e999,{}]', /capacity/],
     ['no delivery services', '["e","tm",1,true,0,0,null]', /delivery services/],
     ['too few values', services([1, 2]), /must have 11 values/],
@@ -105,7 +106,7 @@ describe('a report of a cache', () => {
     it(`is refused: ${what}`, () => {
       assert.throws(
         () => readReportLine(line, 0, 0),
-        (error) => error instanceof ReportError && reason.test(error.message),
+        (error) => error instanceof Unreadable && reason.test(error.message),
       );
     });
   }
@@ -117,16 +118,16 @@ describe('a report of a cache', () => {
     ['half of it', `${head}["e","tm",1,true,0,0,{}],\n`, /the last line is wrong/],
     ['half of a line', `${head}["e"`, /JSON/],
     ['a line that is too long', head + ' '.repeat(5_000_000), /a line has more than/],
-    ['a sum without caches', `${head}{"sum":{}}\n]}`, /must list its caches/],
+    ['a sum without caches', `${head}{"sum":{}}\n]}`, /invalid caches/],
     ['a sum without values', `${head}{"caches":[]}\n]}`, /must be an object/],
     ['another version', '{"version":2,"caches":[\n]}', /version 2, this monitor reads version 1/],
-    ['no names', '{"version":1,"caches":[\n]}', /must name their CDN/],
+    ['no names', '{"version":1,"caches":[\n]}', /invalid cdn/],
   ];
   for (const [what, text, reason] of documents) {
     it(`is refused in a malformed document: ${what}`, () => {
       assert.throws(
         () => readReportDocument(text),
-        (error) => error instanceof ReportError && reason.test(error.message),
+        (error) => error instanceof Unreadable && reason.test(error.message),
       );
     });
   }

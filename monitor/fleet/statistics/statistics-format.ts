@@ -1,17 +1,10 @@
 import { type CacheName, type CdnName, cdnName, type MonitorName, monitorName } from '../../../common/ids.ts';
+import { read } from '../../api/reader.ts';
+import { groupStatistics } from '../../api/transfer-routes.ts';
+import { Unreadable } from '../../parse/unreadable.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
 import type { SummedReports } from '../../stats/received-sums.ts';
-import {
-  parsed,
-  ReportError,
-  readReportLine,
-  readSumLine,
-  reportLine,
-  sumLine,
-} from '../../stats/report-lines.ts';
-
-/** The route over which monitors exchange the statistics of the caches they poll. */
-export const GROUP_STATISTICS = '/api/group-statistics';
+import { parsed, readReportLine, readSumLine, reportLine, sumLine } from '../../stats/report-lines.ts';
 
 /** The other monitors of a CDN, which have the statistics of the caches that they poll. */
 export interface OtherMonitors {
@@ -62,7 +55,7 @@ export function* reportDocument(
 /** The report of a cache with 10,000 delivery services takes 2 MB. */
 const MAX_LINE_LENGTH = 4 * 2 ** 20;
 
-/** Reads a document line by line, as it arrives. Its methods throw a ReportError if it is malformed. */
+/** Reads a document line by line, as it arrives. Its methods throw Unreadable if it is malformed. */
 export class ReportReader {
   readonly #cdn: CdnName | undefined;
   #head: ReportHead | null = null;
@@ -75,35 +68,33 @@ export class ReportReader {
 
   /** @param receivedMs the time of the first line, on this monitor's clock */
   read(line: string, receivedMs: number): CacheReport | SummedReports | null {
-    if (line.length > MAX_LINE_LENGTH) throw new ReportError(`a line has more than ${MAX_LINE_LENGTH} bytes`);
+    if (line.length > MAX_LINE_LENGTH) throw new Unreadable(`a line has more than ${MAX_LINE_LENGTH} bytes`);
     if (this.#head === null) {
       this.#head = readHead(line);
       if (this.#head.cdn === this.#cdn) return null;
-      throw new ReportError(`they are for CDN "${this.#head.cdn}", this monitor is in CDN "${this.#cdn}"`);
+      throw new Unreadable(`they are for CDN "${this.#head.cdn}", this monitor is in CDN "${this.#cdn}"`);
     }
     if (line === '') return null;
     this.#isClosed = line === CLOSE;
     if (this.#isClosed) return null;
-    const read = line.startsWith('{') ? readSumLine : readReportLine;
-    return read(line.endsWith(',') ? line.slice(0, -1) : line, this.#head.nowMs, receivedMs);
+    const readLine = line.startsWith('{') ? readSumLine : readReportLine;
+    return readLine(line.endsWith(',') ? line.slice(0, -1) : line, this.#head.nowMs, receivedMs);
   }
 
   end(): void {
-    if (!this.#isClosed) throw new ReportError('not the statistics of a monitor: the last line is wrong');
+    if (!this.#isClosed) throw new Unreadable('not the statistics of a monitor: the last line is wrong');
   }
 }
 
 function readHead(line: string): ReportHead {
-  if (!line.endsWith(OPEN)) throw new ReportError('not the statistics of a monitor: the first line is wrong');
+  if (!line.endsWith(OPEN)) throw new Unreadable('not the statistics of a monitor: the first line is wrong');
   const head = parsed(line + CLOSE);
-  const { version, cdn, monitor, nowMs }: Record<string, unknown> = Object(head);
+  const { version }: Record<string, unknown> = Object(head);
   if (version !== REPORT_VERSION) {
-    throw new ReportError(
+    throw new Unreadable(
       `statistics of version ${JSON.stringify(version)}, this monitor reads version ${REPORT_VERSION}: run the same version on all monitors`,
     );
   }
-  if (typeof cdn !== 'string' || typeof monitor !== 'string' || typeof nowMs !== 'number') {
-    throw new ReportError('statistics must name their CDN, their monitor and their time');
-  }
+  const { cdn, monitor, nowMs } = read(groupStatistics, head);
   return { cdn: cdnName(cdn), monitor: monitorName(monitor), nowMs };
 }

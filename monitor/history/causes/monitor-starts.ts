@@ -1,3 +1,5 @@
+import { type StartRow, startRow } from '../../api/observations-route.ts';
+import { fits } from '../../api/reader.ts';
 import type { NewChange } from '../change.ts';
 import { oneLine } from './texts.ts';
 
@@ -12,20 +14,10 @@ export interface MonitorRun {
   readonly site: string;
 }
 
-/** A run in a report. Readers ignore additional elements. */
-export type StartRow = readonly [
-  name: string,
-  startedMs: number,
-  ageMs: number,
-  version: string,
-  site: string,
-];
-
 /** Monitors pass on the starts of others for this long, because not all of them poll each other. */
 const RELAY_MS = 60_000;
 const MAX_ROWS = 20;
 const MAX_MONITORS = 1000;
-const MAX_TEXT_LENGTH = 253;
 
 /** A monitor keeps serving for a while after its stop. Requests that fail within this time are explained by it. */
 const MAX_DRAIN_MS = 120_000;
@@ -74,7 +66,7 @@ export class MonitorStarts {
   /** Takes another monitor's `stopRows`. */
   receiveStops(rows: unknown, nowMs: number): void {
     for (const [name, startedMs, ageMs, version, site] of validRows(rows)) {
-      const [run, stoppedMs] = [{ name, startedMs, version, site }, nowMs - ageMs];
+      const [run, stoppedMs] = [{ name, startedMs, version, site: site ?? '' }, nowMs - ageMs];
       const known = this.#known.get(keyOf(run));
       const isOver =
         known?.startedMs === startedMs ? known.stoppedMs !== undefined : (known?.timeMs ?? 0) > stoppedMs;
@@ -99,7 +91,7 @@ export class MonitorStarts {
     for (const [name, startedMs, ageMs, version, site] of validRows(rows)) {
       // If the clocks agree, all monitors record the same time, however slow the request was.
       const timeMs = Math.max(sentMs - ageMs, Math.min(startedMs, arrivedMs - ageMs));
-      this.#record({ name, startedMs, version, site }, Math.round(timeMs));
+      this.#record({ name, startedMs, version, site: site ?? '' }, Math.round(timeMs));
     }
   }
 
@@ -150,17 +142,4 @@ const rowsOf = (runs: readonly KnownRun[], nowMs: number): StartRow[] =>
     ]);
 
 const validRows = (rows: unknown): StartRow[] =>
-  Array.isArray(rows) ? rows.slice(0, MAX_ROWS).filter(isStartRow) : [];
-
-const isText = (value: unknown): boolean => typeof value === 'string' && value.length <= MAX_TEXT_LENGTH;
-
-function isStartRow(row: unknown): row is StartRow {
-  if (!Array.isArray(row)) return false;
-  const [name, startedMs, ageMs, version, site] = row;
-  return (
-    name !== '' &&
-    [name, version, site].every(isText) &&
-    [startedMs, ageMs].every(Number.isSafeInteger) &&
-    ageMs >= 0
-  );
-}
+  Array.isArray(rows) ? rows.slice(0, MAX_ROWS).filter((row) => fits(startRow, row)) : [];

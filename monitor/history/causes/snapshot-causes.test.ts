@@ -102,7 +102,8 @@ const adopted = { inForce: next.monitoring, newer: { dateMs: 2000, group: 'amer'
 it('explains statuses from a monitor that does not report what its snapshot changed', () => {
   const { causes, apply, lines } = timeline();
   apply(old);
-  for (const entry of [undefined, 5, { changes: 'x', user: '' }]) causes.reported(entry, 2000, 'amer', 0);
+  for (const entry of [undefined, 5, { changes: 'x', user: '' }, { changes: [null], user: '' }])
+    causes.reported(entry, 2000, 'amer', 0);
   apply(old, adopted);
   apply(old, adopted);
   assert.deepEqual(lines(), [
@@ -135,12 +136,7 @@ it("logs another group's snapshot immediately, and again only if it arrives here
 
 it('limits what another monitor reports', () => {
   const { entries, causes } = timeline();
-  causes.reported(
-    { changes: [null, ...Array(500).fill('x'.repeat(999))], user: 'y'.repeat(999) },
-    2000,
-    'amer',
-    0,
-  );
+  causes.reported({ changes: Array(500).fill('x'.repeat(999)), user: 'y'.repeat(999) }, 2000, 'amer', 0);
   const { reason = '', details = [] } = entries[0] ?? {};
   assert.equal(details.length, 20);
   assert.ok([reason, ...details].every(({ length }) => length <= 250));

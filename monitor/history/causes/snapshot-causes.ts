@@ -1,8 +1,9 @@
-import { isJsonObject } from '../../../common/json/fields.ts';
 import { plural } from '../../../common/message-text.ts';
 import { dateMsOf, withHttpsPorts } from '../../../common/snapshot/cr-config.ts';
 import type { FeedEvent, RejectedSnapshot } from '../../../common/snapshot/feed/feed-setbacks.ts';
 import type { MonitoringConfig, Snapshot } from '../../../common/snapshot/monitoring.ts';
+import { type SnapshotEntry, snapshotEntry } from '../../api/observations-route.ts';
+import { fits } from '../../api/reader.ts';
 import type { ChangeKind } from '../../api/web-ui-routes.ts';
 import type { NewChange } from '../change.ts';
 import { describeChanges } from './snapshot-diff.ts';
@@ -18,13 +19,6 @@ export interface Application {
   readonly newer: { readonly dateMs: number; readonly group: string } | null;
   /** True if no other monitor has watched the CDN while this one was stopped. */
   readonly isAlone: boolean;
-}
-
-/** What a snapshot has changed, as monitors report it to each other. */
-export interface SnapshotEntry {
-  readonly changes: readonly string[];
-  /** The user of Traffic Ops who took it, or empty. */
-  readonly user: string;
 }
 
 type Documents = Pick<Snapshot, 'crConfig' | 'monitoring'>;
@@ -125,10 +119,9 @@ export class SnapshotCauses {
    * affected from now on, so the entry cannot wait for Traffic Ops.
    */
   reported(entry: unknown, dateMs: number, group: string, timeMs: number): void {
-    const { changes, user } = isJsonObject(entry) ? entry : {};
-    if (!Array.isArray(changes) || typeof user !== 'string') return;
-    const lines = changes.slice(0, MAX_REPORTED_CHANGES).filter((line) => typeof line === 'string');
-    const checked = { changes: lines.map((line) => oneLine(line)), user: oneLine(user) };
+    if (!fits(snapshotEntry, entry)) return;
+    const changes = entry.changes.slice(0, MAX_REPORTED_CHANGES).map((line) => oneLine(line));
+    const checked = { changes, user: oneLine(entry.user) };
     this.#logApplied(checked, dateMs, timeMs, [`group ${group} had it before this monitor`]);
   }
 

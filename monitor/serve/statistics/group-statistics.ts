@@ -1,7 +1,7 @@
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
 import { isSiteUrl } from '../../../common/sites/site-names.ts';
+import { STATISTICS_ROUTE } from '../../api/paths.ts';
 import {
-  GROUP_STATISTICS,
   type OtherMonitors,
   type ReportHead,
   reportDocument,
@@ -31,7 +31,7 @@ export function remoteMonitors(
   filter: CacheFilter,
 ): readonly RemoteMonitor[] {
   if (others === null) return [];
-  const path = document.path.replace('/publish', GROUP_STATISTICS);
+  const path = document.path.replace('/publish', STATISTICS_ROUTE);
   const remote = (
     monitor: string,
     names: readonly CacheName[],

@@ -1,6 +1,6 @@
 import type { CdnName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { GROUP_STATISTICS } from '../../fleet/statistics/statistics-format.ts';
+import { STATISTICS_ROUTE } from '../../api/paths.ts';
 import type { Route, RouteRequest } from '../http/app.ts';
 import { badRequest, isStreamed, json, type Reply } from '../http/reply.ts';
 import {
@@ -78,7 +78,7 @@ function groupStatisticsRoute(
     return remoteMonitors(served, document, passedOn, filter);
   };
   return {
-    path: GROUP_STATISTICS,
+    path: STATISTICS_ROUTE,
     isUngated: true,
     answer: (request) => {
       const { argument, query } = request;
@@ -91,7 +91,7 @@ function groupStatisticsRoute(
       const document = documents.find(({ path }) => path === `/publish/${argument}`);
       if (document === undefined) return badRequest(`no statistics of caches are called '${argument}'`);
       const requested = { ...cacheRequestOf(served, { query, argument: '' }), others };
-      return { ...cached(GROUP_STATISTICS, request, cacheLines(document, requested)), isPaced: true };
+      return { ...cached(STATISTICS_ROUTE, request, cacheLines(document, requested)), isPaced: true };
     },
   };
 }
