@@ -99,7 +99,7 @@ export class TrafficOpsClient {
         return ownCdn(parseDocument(await document.decompressAsync()), hostName, major, preferred);
       } catch (error) {
         const reason = session.withoutSecrets(messageOf(error));
-        throw new TrafficOpsError('missing', `GET ${path}: ${reason}`, { remoteAddress });
+        throw new TrafficOpsError('missing', reason, { request: `GET ${path}`, remoteAddress });
       }
     });
   }
@@ -121,7 +121,11 @@ export class TrafficOpsClient {
         return { value: await decode(document), document, remoteAddress };
       } catch (error) {
         const reason = session.withoutSecrets(messageOf(error));
-        throw new TrafficOpsError('decode', `GET ${path}: ${reason}`, { remoteAddress, isBadSnapshot: true });
+        throw new TrafficOpsError('decode', reason, {
+          request: `GET ${path}`,
+          remoteAddress,
+          isBadSnapshot: true,
+        });
       }
     });
   }
@@ -153,7 +157,7 @@ export class TrafficOpsClient {
 function bothRefused(first: TrafficOpsError, other: Login, second: TrafficOpsError): TrafficOpsError {
   const { kind, status, remoteAddress } = first;
   return new TrafficOpsError(kind, `${first.message}; the ${other.name} fails too: ${second.message}`, {
-    ...(status === undefined ? {} : { status }),
+    status,
     remoteAddress,
     retryAfterMs: second.retryAfterMs,
   });
@@ -191,18 +195,15 @@ function bothFailed(first: TrafficOpsError, second: TrafficOpsError): TrafficOps
   // If Traffic Ops is down, both errors are the same. Report it once to keep the message short.
   const isSame = causeOf(second) === causeOf(first);
   return new TrafficOpsError(relevant.kind, isSame ? first.message : both, {
-    ...(relevant.status === undefined ? {} : { status: relevant.status }),
+    status: relevant.status,
     remoteAddress: second.remoteAddress || first.remoteAddress,
     retryAfterMs: second.retryAfterMs,
     isBadSnapshot: relevant.isBadSnapshot,
   });
 }
 
-/**
- * Returns the message without the request, because one version may fail at login and the other at a document.
- */
-const causeOf = ({ message }: TrafficOpsError): string =>
-  message.replace(/^[A-Z]+ \S+: /, '').replaceAll(/\/api\/\d\.\d\/[^\s"<]*/g, '');
+/** One version may fail at login and the other at a document, and a proxy's error page may quote the path. */
+const causeOf = ({ reason }: TrafficOpsError): string => reason.replaceAll(/\/api\/\d\.\d\/[^\s"<]*/g, '');
 
 function asTrafficOpsError(error: unknown): TrafficOpsError {
   if (error instanceof TrafficOpsError) return error;

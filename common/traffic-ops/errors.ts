@@ -22,10 +22,21 @@ export type TrafficOpsErrorKind =
   /** Aborted by a shutdown or a configuration reload. */
   | 'aborted';
 
+interface Details {
+  /** The method and the URL, with which the message then begins. */
+  readonly request?: string;
+  readonly status?: number | undefined;
+  readonly remoteAddress?: string;
+  readonly retryAfterMs?: number;
+  readonly isBadSnapshot?: boolean;
+}
+
 /** A failed request to Traffic Ops. The message has the method, URL, status and the server's own message. */
 export class TrafficOpsError extends Error {
   override readonly name = 'TrafficOpsError';
   readonly kind: TrafficOpsErrorKind;
+  /** The message without the request. */
+  readonly reason: string;
   /** The HTTP status, if there was a response. */
   readonly status: number | undefined;
   /** `ip:port` of Traffic Ops, empty if there was no connection. */
@@ -35,13 +46,10 @@ export class TrafficOpsError extends Error {
   /** True if Traffic Ops works, but a document of its snapshot is invalid or too large. */
   readonly isBadSnapshot: boolean;
 
-  constructor(
-    kind: TrafficOpsErrorKind,
-    message: string,
-    details: { status?: number; remoteAddress?: string; retryAfterMs?: number; isBadSnapshot?: boolean } = {},
-  ) {
-    super(message);
+  constructor(kind: TrafficOpsErrorKind, reason: string, details: Details = {}) {
+    super(details.request === undefined ? reason : `${details.request}: ${reason}`);
     this.kind = kind;
+    this.reason = reason;
     this.status = details.status;
     this.remoteAddress = details.remoteAddress ?? '';
     this.retryAfterMs = details.retryAfterMs ?? 0;

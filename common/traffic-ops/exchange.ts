@@ -166,18 +166,16 @@ export class HttpExchange {
   }
 
   #failure(request: Request, error: unknown, startMs: number): TrafficOpsError {
-    const what = `${request.method} ${withoutCredentials(request.url)}`;
-    if (request.signal.aborted) return new TrafficOpsError('aborted', `${what}: aborted`);
+    const failure = (kind: TrafficOpsError['kind'], reason: string): TrafficOpsError =>
+      new TrafficOpsError(kind, reason, { request: `${request.method} ${withoutCredentials(request.url)}` });
+    if (request.signal.aborted) return failure('aborted', 'aborted');
     if (error instanceof ResponseTooLarge) {
       const limit = `the answer is larger than ${this.#maxBytes} bytes`;
       const remedy = 'if the CDN is that large, raise traffic_ops_max_bytes (chart: trafficOps.maxMebibytes)';
-      return new TrafficOpsError('too-large', `${what}: ${limit}; ${remedy}`);
+      return failure('too-large', `${limit}; ${remedy}`);
     }
     if (axios.isCancel(error) || codeOf(error) === 'ECONNABORTED') {
-      return new TrafficOpsError(
-        'network',
-        `${what}: no complete answer within ${this.#options.timeoutMs} ms`,
-      );
+      return failure('network', `no complete answer within ${this.#options.timeoutMs} ms`);
     }
     // Rounded, so that a persistent failure gives the same message each time.
     const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
@@ -188,10 +186,10 @@ export class HttpExchange {
     if (alert !== undefined) {
       const { clientCertificate } = this.#options;
       const why = clientCertificate ? refusalReason(clientCertificate, true, Date.now()) : NEEDS_CERTIFICATE;
-      return new TrafficOpsError('certificate', `${what}: TLS alert "${alert}"; ${why}`);
+      return failure('certificate', `TLS alert "${alert}"; ${why}`);
     }
     const remedy = UNKNOWN_AUTHORITY.has(codeOf(error)) ? `; ${TRUST_AUTHORITY}` : '';
-    return new TrafficOpsError('network', `${what}: ${timeout}${reason}${remedy}`);
+    return failure('network', `${timeout}${reason}${remedy}`);
   }
 }
 

@@ -252,10 +252,11 @@ export class TrafficOpsSession {
     // Never quote a login response: it may echo the password in any form, or contain a new session key.
     const mayQuoteBody = method === 'GET';
     const quoted = quoteResponse(answer.body, mayQuoteBody, (text) => this.withoutSecrets(text));
-    const message = `${method} ${withoutCredentials(url)}: status ${answer.status}${extra}${quoted}`;
+    const request = `${method} ${withoutCredentials(url)}`;
+    const message = `status ${answer.status}${extra}${quoted}`;
     const nowMs = Date.parse(answer.header('date') ?? '') || this.#options.now();
     const pauseMs = retryAfterMs(answer.header('retry-after'), nowMs);
-    return new TrafficOpsError(kind, message, { ...answer, retryAfterMs: pauseMs });
+    return new TrafficOpsError(kind, message, { ...answer, request, retryAfterMs: pauseMs });
   }
 }
 

@@ -9,7 +9,7 @@ import { parseOpsSettings } from './ops-settings.ts';
 import { type Parsed, SettingsError } from './read-keys.ts';
 import { hasSource, type MonitorSettings, type OpsSettings, type Settings } from './settings.ts';
 import { readText } from './text-file.ts';
-import { adviceFor, isOpsFile } from './unknown-key.ts';
+import { isOpsFile, nearestKeys } from './unknown-key.ts';
 
 /** `Settings`, with the unknown keys of each file. */
 export interface SettingsRead extends Settings {
@@ -69,7 +69,7 @@ export async function readOpsSettings(
 
 /** Creates the error for a missing `url`, and names any key that looks like a misspelling of it. */
 export function urlMissing(file: string, { unknownKeys }: Parsed<OpsSettings>): SettingsError {
-  const misspelled = unknownKeys.filter((key) => adviceFor(key, 'traffic_ops.cfg') === 'did you mean "url"?');
+  const misspelled = unknownKeys.filter((key) => nearestKeys(key, 'traffic_ops.cfg').includes('url'));
   return new SettingsError(file, [
     '"url" is missing or empty: must be the URL of Traffic Ops, e.g. "https://to.example.net"',
     ...misspelled.map((key) => `the key "${key}" is unknown: did you mean "url"?`),

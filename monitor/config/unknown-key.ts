@@ -65,7 +65,7 @@ export function adviceFor(key: string, file: SettingsFile): string | null {
   const other = file === 'traffic_ops.cfg' ? 'traffic_monitor.cfg' : 'traffic_ops.cfg';
   const inOtherFile = sameLetters(key, other);
   if (inOtherFile !== undefined) return `"${inOtherFile}" belongs in ${other}`;
-  const likely = nearest(key, file).map((known) => `"${known}"`);
+  const likely = nearestKeys(key, file).map((known) => `"${known}"`);
   return likely.length === 0 ? null : `did you mean ${likely.join(' or ')}?`;
 }
 
@@ -82,7 +82,7 @@ const sameLetters = (key: string, file: SettingsFile): string | undefined =>
   FILES[file].find((known) => lettersOf(known) === lettersOf(key));
 
 /** Returns the closest keys, if they are close enough for a typo. */
-function nearest(key: string, file: SettingsFile): readonly string[] {
+export function nearestKeys(key: string, file: SettingsFile): readonly string[] {
   const near = FILES[file]
     .map((known) => ({ known, difference: differenceOf(lettersOf(known), lettersOf(key)) }))
     // Two wrong letters out of three, as in "uid" for "url", make a different word.

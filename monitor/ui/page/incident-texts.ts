@@ -45,13 +45,13 @@ export const isCause = (subject: SubjectKind) =>
 const dependsOnViewpoint = ({ subject, kind }: Change) =>
   ['peer', 'group', 'traffic-ops'].includes(subject) || kind === 'disputed' || kind === 'agreed';
 
-/** Returns the reason without what the kind of change already says. */
-function causeOf(change: Change) {
+/** Returns the reason without what the kind of change already says, and who saw it. Either may be empty. */
+function causeOf(change: Change): readonly [finding: string, source: string] {
   const { seenBy } = change;
   const cause = causeText(causeIn(change), { keptLabel: '' });
   const text = cause === 'available' ? '' : cause;
-  if (seenBy === undefined || !dependsOnViewpoint(change)) return text;
-  return [text.replace(/\bthis monitor\b/, () => seenBy), `seen by ${seenBy}`].filter(Boolean).join(', ');
+  if (seenBy === undefined || !dependsOnViewpoint(change)) return [text, ''];
+  return [text.replace(/\bthis monitor\b/, () => seenBy), `, seen by ${seenBy}`];
 }
 
 /** A monitor knows only whether its requests succeed, not whether the other side runs. */
@@ -65,9 +65,8 @@ function sentence(change: Change, cause: string) {
   const { subject, kind } = change;
   const word = linkWords[subject]?.[kind] ?? changeWords[kind].word;
   if (cause === '') return word;
-  if (cause.startsWith('seen by ')) return `${word}, ${cause}`;
   if (subject === 'cache' && kind === 'up' && change.cause?.isProblem) return `up despite ${cause}`;
-  if (kind === 'up' && cause.startsWith('down for ')) return `${word} again, after being ${cause}`;
+  if (subject === 'traffic-ops' && kind === 'up') return `${word} again, after being ${cause}`;
   return cause.startsWith(`${word} `) ? cause : `${word}: ${cause}`;
 }
 
@@ -85,13 +84,15 @@ export function incidentTexts(
   const several = `${count(all)} ${noun}${all === 1 ? '' : 's'}`;
   const where = subject === 'cache' ? listOf(cachegroups.first, cachegroups.count) : noun;
   if (change === undefined) return { who: several, where, what: changeWords[kind].word };
-  const cause = causeOf(change);
-  const what = sentence(change, cause);
+  const [finding, source] = causeOf(change);
+  const cause = finding + source;
+  const what = sentence(change, finding) + source;
   if (subject === 'snapshot') return { who: 'Snapshot', where: `of ${change.name}`, what };
   if (all === 1) return { who: change.name, where, what };
   const names = first.slice(0, 3).map(({ name }) => name);
   // Only the first changes are known here, and the others may have different reasons.
-  const isShared = cause === '' || (all === first.length && first.every((each) => causeOf(each) === cause));
+  const isShared =
+    cause === '' || (all === first.length && first.every((each) => causeOf(each).join('') === cause));
   const others = names.length > 1 ? listOf(names.slice(1), all - 1) : `${count(all - 1)} more`;
   return {
     who: several,
