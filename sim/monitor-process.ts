@@ -13,19 +13,22 @@ interface LaunchOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'detached'> {
   /** Defaults to this program's own Node.js. */
   readonly node?: string;
   readonly nodeFlags?: readonly string[];
+  /** A command that replaces itself with Node.js, such as `ip netns exec NAME`. */
+  readonly wrapper?: readonly string[];
   /** Where stdout and stderr go. By default they are dropped. */
-  readonly output?: IOType;
+  readonly output?: IOType | number;
 }
 
 /** Starts the module `main` with its config files or other arguments. The process ends when this one does. */
 export function spawnMonitor(
   main: string,
   given: MonitorFiles | readonly string[],
-  { node = process.execPath, nodeFlags = [], output = 'ignore', ...options }: LaunchOptions,
+  { node = process.execPath, nodeFlags = [], wrapper = [], output = 'ignore', ...options }: LaunchOptions,
 ): ChildProcess {
   const guard = pathToFileURL(moduleFile('sim/end-with-parent')).href;
   const args = 'opsCfg' in given ? ['--opsCfg', given.opsCfg, '--config', given.config] : given;
-  return spawn(node, [...nodeFlags, '--import', guard, main, ...args], {
+  const [program = node, ...rest] = [...wrapper, node, ...nodeFlags, '--import', guard, main, ...args];
+  return spawn(program, rest, {
     ...options,
     stdio: ['ignore', output, output, 'ipc'],
   });

@@ -21,7 +21,7 @@ export function killMonitors(): void {
   for (const child of running) signalGroup(child, 'SIGKILL');
 }
 
-/** The monitor under test, in its own process group. */
+/** The monitor under test, in its own process group. It may be any program, so `spawnMonitor` cannot start it. */
 export class MonitorProcess {
   readonly #child: ChildProcess;
   #output = '';

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { projectFolder } from '../../common/program-info.ts';
@@ -10,6 +10,7 @@ import {
   SimulatedTrafficOps,
   writeMonitorFiles,
 } from '../../sim/index.ts';
+import { spawnMonitor } from '../../sim/monitor-process.ts';
 import { buildMonitoring } from '../../sim/monitoring-document.ts';
 import { buildServerList } from '../../sim/server-list.ts';
 import { SiteAuthority, writeSiteCertificate } from '../../sim/sites/certificates.ts';
@@ -84,7 +85,7 @@ export async function startMonitor(
 ): Promise<ChildProcess> {
   const assignment = path.join(folder, name, 'assignment.json');
   const listener = { name: monitorName(name), ip: address, port: MONITOR_PORT };
-  const { opsCfg, config } = await writeMonitorFiles(path.dirname(assignment), trafficOps, listener, {
+  const files = await writeMonitorFiles(path.dirname(assignment), trafficOps, listener, {
     assignment_file: assignment,
     ...(authority && {
       ...{ site: siteName(site), site_listener: `${address}:${SITE_PORT}` },
@@ -104,9 +105,8 @@ export async function startMonitor(
 
   const { OTHER_CHECKOUT, OTHER_SITE } = process.env;
   const checkout = (site === (OTHER_SITE || 'b') && OTHER_CHECKOUT) || projectFolder;
-  const program = [process.execPath, path.resolve(checkout, 'monitor/main.ts')];
-  const log = fs.openSync(path.join(folder, `${name}.log`), 'w');
-  return spawn('ip', ['netns', 'exec', site, ...program, '--opsCfg', opsCfg, '--config', config], {
-    stdio: ['ignore', log, log],
+  return spawnMonitor(path.resolve(checkout, 'monitor/main.ts'), files, {
+    wrapper: ['ip', 'netns', 'exec', site],
+    output: fs.openSync(path.join(folder, `${name}.log`), 'w'),
   });
 }
