@@ -225,7 +225,7 @@ test('it is accepted when Traffic Ops has repeated it for long enough', () => {
   const { guard, check } = guarded();
   for (let nowMs = 1000; nowMs < 61_000; nowMs += conditions.intervalMs)
     assert.match(check(nowMs) ?? '', /lacks 50 of the 100 caches .* until 1970-01-01T00:01:01\.000Z/);
-  assert.equal(guard.heldBack?.lost ?? 0, 50);
+  assert.equal(guard.heldBack?.lost, 50);
   assert.equal(check(61_000), undefined);
   assert.equal(guard.heldBack?.lost ?? 0, 0);
 });

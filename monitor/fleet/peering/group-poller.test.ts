@@ -10,6 +10,7 @@ import { onRequest, type RunningServer, tcpServer } from '../../testing/servers.
 import type { Listen } from '../links/change-listener.ts';
 import { GroupPoller, type GroupPollerOptions, type GroupResult } from './group-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
+import { queueReport } from './report-queue.ts';
 
 const pollOptions = {
   intervalMs: 40,
@@ -189,6 +190,24 @@ describe('the members of another group', () => {
       1,
     );
   });
+});
+
+it('reads a report while the reports for other monitors wait for their turn', async (t) => {
+  const response = Promise.withResolvers<ReportOutcome>();
+  const fetchReport = t.mock.fn(() => response.promise);
+  const order: string[] = [];
+  const poller = linkedPoller(t, { fetchReport, onResult: () => order.push('read') });
+  poller.apply([groupOf('apac', [await memberOf(t, 'apac-0')])], pollOptions);
+  await until('the member is asked', () => fetchReport.mock.callCount() > 0);
+  let nowMs = performance.now();
+  t.mock.method(performance, 'now', () => nowMs);
+  await queueReport(() => {
+    nowMs += 1000;
+  });
+  const waiting = queueReport(() => order.push('written'));
+  response.resolve({ kind: 'report', report, isWhole: true, sentMs: 0, arrivedMs: 0 });
+  await waiting;
+  assert.equal(order[0], 'read');
 });
 
 describe('while a request to a group is running', () => {

@@ -10,7 +10,7 @@ import { catchUpMs } from './timing.ts';
 const edge1 = cacheName('edge-1');
 const kindsOf = (effects: readonly Effect[]) => effects.map(({ kind }) => kind);
 
-/** The owner of a healthy cache. Nobody carries out the effects of `step`. */
+/** The owner of a healthy cache. The tests inspect the effects of `step`, and do not run them. */
 function owner(t: TestContext, changes = {}) {
   const nowMs = performance.now();
   t.mock.method(performance, 'now', () => nowMs);
