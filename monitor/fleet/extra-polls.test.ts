@@ -136,8 +136,8 @@ describe('a poll for another group', { concurrency: true }, () => {
   });
 });
 
-describe('a check or a probe', { concurrency: true }, () => {
-  it('returns the measurements, and only a check is counted', async (t) => {
+describe('a second opinion or a probe', { concurrency: true }, () => {
+  it('returns the measurements, and only a second opinion is counted', async (t) => {
     const { extraPolls, send } = await extraPollsOf(t, { loadAverage: 60 });
     for (const isProbe of [false, true]) {
       const { evaluation, response } = (await send({ isProbe })) ?? assert.fail();
@@ -155,7 +155,7 @@ describe('a check or a probe', { concurrency: true }, () => {
   });
 
   for (const [what, isProbe, retries] of [
-    ['retries a check once', false, 1],
+    ['retries a second opinion once', false, 1],
     ['does not retry a first probe', true, 0],
   ] as const) {
     it(`${what} if the cache is silent`, async (t) => {
@@ -169,7 +169,7 @@ describe('a check or a probe', { concurrency: true }, () => {
     });
   }
 
-  it('keeps the connection of a check, and opens a new one for each probe', async (t) => {
+  it('keeps the connection of a second opinion, and opens a new one for each probe', async (t) => {
     const system = {
       'inf.name': 'bond0',
       'proc.net.dev': 'bond0:1 1 0 0 0 0 0 0 1',
@@ -221,7 +221,11 @@ describe('a check or a probe', { concurrency: true }, () => {
 
 describe('the longer timeout for large answers', () => {
   for (const [name, isFar, expected] of [
-    ['applies to checks and probes of a far cache, but not to a second opinion', true, [true, true, false]],
+    [
+      'applies to second opinions and probes of a far cache, but not to the request of an older monitor',
+      true,
+      [true, true, false],
+    ],
     ['never applies to a near cache', false, [false, false, false]],
   ] as const) {
     it(name, async (t) => {
@@ -256,12 +260,12 @@ describe('/api/second-opinion', () => {
   }
 });
 
-it('checks give values from the second answer on, until one fails', async (t) => {
+it('second opinions give values from the second answer on, until one fails', async (t) => {
   const { extraPolls, farm, send } = await extraPollsOf(t, { loadAverage: 7 });
-  const loadAfterCheck = () => send().then(() => extraPolls.opinionsOf(edge1)?.health.vitals?.loadAverage);
-  assert.deepEqual([await loadAfterCheck(), await loadAfterCheck()], [undefined, 7]);
+  const loadAfterOpinion = () => send().then(() => extraPolls.opinionsOf(edge1)?.health.vitals?.loadAverage);
+  assert.deepEqual([await loadAfterOpinion(), await loadAfterOpinion()], [undefined, 7]);
   await farm.update(edge1, { httpStatus: 500 });
-  assert.equal(await loadAfterCheck(), undefined);
+  assert.equal(await loadAfterOpinion(), undefined);
 });
 
 async function asked(found: ReturnType<ExtraPolls['poll']>) {

@@ -45,7 +45,7 @@ describe('a monitor that hears no other', () => {
   }
 
   for (const options of [{ protocol: 'pessimistic' }, { secondOpinionMs: 0 }] as const) {
-    it(`has its failing caches checked by the others, with ${JSON.stringify(options)}`, async () => {
+    it(`has its failing caches polled by the others, with ${JSON.stringify(options)}`, async () => {
       const groups = { ...GROUPS, b: { members: 1, cachegroups: { b1: 1, b2: 1 } } };
       const cdn = await setEgress(await cdnOf({ groups, ...options }), false).run(20_000);
       const others = cdn.alive.filter(({ group }) => group !== 'b');

@@ -34,14 +34,14 @@ describe('a cache is as slow for another group as for its owner', () => {
     }
   }
 
-  it('but one slow check takes no cache down', async () => {
+  it('but one slow second opinion takes no cache down', async () => {
     const cdn = await cdnOf({ groups: { a: GROUPS.a, b: GROUPS.b }, roundTripMs: 2, queryTimeMs: 1000 });
     cutOwnersPath(cdn);
     change(cdn, 'a1-0', { state: 'slow' });
-    const checked = cdn.alive[1]?.read(({ known }) => known.caches.get(cacheName('a1-0')));
-    while (checked?.addresses[0]?.own === null) await cdn.run(10);
+    const atDeputy = cdn.alive[1]?.read(({ known }) => known.caches.get(cacheName('a1-0')));
+    while (atDeputy?.addresses[0]?.own === null) await cdn.run(10);
     change(cdn, 'a1-0', { state: 'healthy' });
-    assert.equal(checked?.addresses[0]?.own?.result, 'healthy');
+    assert.equal(atDeputy?.addresses[0]?.own?.result, 'healthy');
     await keepsDown(cdn, [], 20_000);
   });
 

@@ -21,7 +21,7 @@ testSeeds(
     225,
     // A verdict returns from another monitor as evidence.
     305,
-    // A poll that checks less overrules the owner.
+    // A poll that measures less overrules the owner.
     386,
     // A legacy or Go owner that loses its path takes healthy caches down in groups that reach them.
     60, 214, 216, 669,
@@ -59,7 +59,7 @@ testSeeds(
     1041, 50188, 60097,
     // A group that is cut off becomes the stand-in for a dead site.
     1742191127,
-    // The failed check of a monitor behind a firewall outdates another's answer.
+    // The failed second opinion of a monitor behind a firewall outdates another's answer.
     920008,
   ],
 );
@@ -85,7 +85,7 @@ testSeeds(
     147,
     // A cut-off site with most of the caches keeps answering.
     257,
-    // With `pessimistic`, no monitor checks the dead caches of a site that cannot connect out.
+    // With `pessimistic`, no monitor polls the dead caches of a site that cannot connect out.
     896107,
     // The simulation compares the time of a death with a router that had avoided the cache already.
     895052, 895101,

@@ -241,7 +241,7 @@ describe('when a whole group is out of reach', () => {
     });
   });
 
-  it("a monitor that starts meanwhile opens before the failover, once it has checked that group's caches", async () => {
+  it("a monitor that starts meanwhile opens before the failover, once it has polled that group's caches", async () => {
     const simulation = new Simulation(documentOf(START, 'All'));
     simulation.kill(0);
     simulation.kill(1);

@@ -106,7 +106,7 @@ for (const timing of TIMINGS) {
           });
 
           const failsWithinMs = intervalMs + (path === 'silent' ? timeoutMs : timeoutMs / 2) + 20;
-          // Other groups get half a timeout, `second_opinion_ms` and a few round trips for their checks.
+          // Other groups get half a timeout, `second_opinion_ms` and a few round trips for their second opinions.
           const downWithinMs =
             failsWithinMs + (layout === 'one group' ? 0 : timeoutMs / 2 + 1000 + 12 * ROUND_TRIP_MS);
           // A monitor that is alone cannot tell the death of its last cache from an outage.
@@ -135,7 +135,7 @@ for (const timing of TIMINGS) {
             for (const cache of cdn.caches.slice(0, 1)) cache.state = 'refusing';
             cdn.onVerdict = (_, cache, isAvailable) => assert.ok(cache !== 'a1-0' || !isAvailable);
             await cdn.run(2 * intervalMs + timeoutMs);
-            // A monitor also waits for the checks and reports of the other groups.
+            // A monitor also waits for the second opinions and reports of the other groups.
             if (layout !== 'one group') await cdn.run(cdn.rules.peerIntervalMs);
             assert.ok(monitor.answers);
             assert.deepEqual(site.down, ['a1-0']);

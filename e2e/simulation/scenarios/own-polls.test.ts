@@ -8,7 +8,7 @@ import { DOWN } from '../../../monitor/health/verdict.ts';
 import { GROUPS, started } from '../scenarios.ts';
 import { SimulatedCdn } from '../simulated-cdn.ts';
 
-it('a stand-in polls the other IP family early once, although its checks have failed before', async () => {
+it('a stand-in polls the other IP family early once, although its second opinions have failed before', async () => {
   const cdn = await started(new SimulatedCdn({ groups: GROUPS, families: ['ipv4', 'ipv6'] }));
   const known = cdn.alive[1]?.read((mode) => mode.known) ?? assert.fail();
   const ipv4 = known.caches.find(cacheName('a1-0'), 'ipv4') ?? assert.fail();

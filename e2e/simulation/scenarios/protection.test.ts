@@ -162,7 +162,7 @@ for (const [setup, options] of Object.entries(SETUPS)) {
       });
     }
 
-    scenario('does not take a cache back for single answers, not even to a check', async (start) => {
+    scenario('does not take a cache back for single answers, not even to a second opinion', async (start) => {
       const cdn = await start({ rise: 3 });
       first(cdn).state = 'erroring';
       await msUntil(cdn, false);
@@ -248,7 +248,7 @@ describe('protection while a path fails', () => {
     for (let round = 0; round < 4; round++) await during(await cdn.run(6700), 'silent', 8000);
   });
 
-  it('applies health.fall to the checks that keep a cache up', async () => {
+  it('applies health.fall to the second opinions that keep a cache up', async () => {
     const cdn = await start({ fall: 3 });
     cutOwnerOff(cdn);
     forbidDown(cdn);
@@ -259,7 +259,7 @@ describe('protection while a path fails', () => {
     assertDown(await cdn.run(15_000), ['lon-0']);
   });
 
-  it('lets no other group overtake health.fall while those checks hang', async () => {
+  it('lets no other group overtake health.fall while those second opinions hang', async () => {
     const cdn = await start({ fall: 5 });
     cutOwnerOff(cdn);
     forbidDown(cdn);
@@ -298,7 +298,7 @@ describe('protection while a path fails', () => {
     assertDown(await cdn.run(20_000), ['lon-0']);
   });
 
-  it('lets checks keep a hold until its end, also after the cache was dead', async () => {
+  it('lets second opinions keep a hold until its end, also after the cache was dead', async () => {
     const cdn = await start({ maxHoldMs: 600_000 });
     for (let round = 0; round < 4; round++) {
       await msUntil(cdn, true);

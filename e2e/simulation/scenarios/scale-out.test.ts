@@ -229,7 +229,7 @@ describe('at the start', () => {
     assert.ok(many < 2 * few, `${many} bytes against ${few}`);
   });
 
-  it('three monitors check the caches of a dead group', async () => {
+  it('three monitors poll the caches of a dead group', async () => {
     const cdn = cdnOf();
     assertDown(await cdn.start((_, group) => group !== 'a').run(20_000), []);
     assert.ok((await pollsOf(cdn, 'a1-0')) < 3.5);
@@ -267,7 +267,7 @@ describe('a monitor that is short of CPU', () => {
     assertDown(await cdn.run(25_000), []);
   });
 
-  it('waits longer for the news of other groups before it checks their caches', async () => {
+  it('waits longer for the news of other groups before it polls their caches', async () => {
     const cdn = await started(cdnOf());
     const [monitor] = cdn.monitors as [SimulatedMonitor];
     const hasOwnersAnswer = (): boolean =>

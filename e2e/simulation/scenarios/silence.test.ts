@@ -36,7 +36,7 @@ describe('a site that loses power is down everywhere', () => {
     });
   }
 
-  it('within 15 s, although it has more caches than can be checked in that time', async () => {
+  it('within 15 s, although it has more caches than deputies can poll in that time', async () => {
     const cachegroups = Object.fromEntries(Array.from({ length: 30 }, (_, index) => [`a${index}`, 50]));
     const cdn = await started(cdnOf({ groups: { ...GROUPS, a: { members: 1, cachegroups } } }));
     await keepsDown(await losePower(cdn, 'a').run(15_000), cachesOf(cdn, 'a'), 10_000);
@@ -62,7 +62,7 @@ describe('while a group is silent', () => {
     }
   });
 
-  it('each of its caches gets three checks per interval, however many monitors there are', async () => {
+  it('each of its caches gets three second opinions per interval, however many monitors there are', async () => {
     const groups = Object.fromEntries(
       [...'abcde'].map((name) => [name, { members: 2, cachegroups: { [`${name}1`]: 4 } }]),
     );

@@ -104,7 +104,7 @@ it('a stand-in without rates lifts no overload on an owner in legacy mode', asyn
 
 for (const mode of ['legacy', 'go'] as const) {
   for (const options of [{}, { families: ['ipv4', 'ipv6'], format: 'stats_over_http' }] as const) {
-    it(`checks lift no overload when an owner in mode ${mode} loses its path, with ${JSON.stringify(options)}`, async () => {
+    it(`second opinions lift no overload when an owner in mode ${mode} loses its path, with ${JSON.stringify(options)}`, async () => {
       const cdn = await cdnOf({ modes: { 'a-0': mode }, ...options });
       change(cdn, 'a1-0', { state: 'full' });
       await cdn.run(70_000);
@@ -180,7 +180,7 @@ it('the other members take over from one that has lost its path', async () => {
   assert.equal(pollersOf(await cdn.run(30_000), 'a1-0'), poller);
 });
 
-it('with groupFailoverMs 0, checks alone keep the caches up', async () => {
+it('with groupFailoverMs 0, second opinions alone keep the caches up', async () => {
   const cdn = await cdnOf({ groupFailoverMs: 0 });
   cutOwnersPath(cdn);
   await keepsDown(cdn, [], 40_000);

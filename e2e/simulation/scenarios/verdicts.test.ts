@@ -38,8 +38,8 @@ const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
 const textOf = ({ monitoring: { states } }: SimulatedMonitor, cache: string): string =>
   statusText(states.get(cacheName(cache))?.verdict);
 
-/** Runs the CDN, and returns the monitors of other groups that poll or check `a1`. Probes do not count. */
-async function watchChecks(cdn: SimulatedCdn, ms: number): Promise<readonly string[]> {
+/** Runs the CDN, and returns the monitors of other groups that poll `a1`. Probes do not count. */
+async function watchDeputies(cdn: SimulatedCdn, ms: number): Promise<readonly string[]> {
   const deputies = new Set<string>();
   for (let passedMs = 0; passedMs < ms; passedMs += 500) {
     for (const one of (await cdn.run(500)).alive) {
@@ -54,23 +54,23 @@ async function watchChecks(cdn: SimulatedCdn, ms: number): Promise<readonly stri
 }
 
 describe("when the owner's path to a cachegroup is lost", () => {
-  it('the other groups check the caches, and they stay up', async () => {
+  it('the other groups poll the caches, and they stay up', async () => {
     const cdn = await started(cdnOf());
     forbidDown(cdn);
     cutOwnersPath(cdn);
-    assert.deepEqual(await watchChecks(cdn, 30_000), ['b-0', 'c-0']);
+    assert.deepEqual(await watchDeputies(cdn, 30_000), ['b-0', 'c-0']);
     assertDown(cdn, []);
     for (const monitor of cdn.monitors)
       assert.match(textOf(monitor, 'a1-0'), /^REPORTED - down from a, up from [bc]: /);
   });
 
   for (const options of [{ secondOpinionMs: 0 }, { protocol: 'pessimistic' }] as const) {
-    it(`with ${JSON.stringify(options)} the cachegroup is down, and no other group checks it`, async () => {
+    it(`with ${JSON.stringify(options)} the cachegroup is down, and no other group polls it`, async () => {
       const cdn = await started(cdnOf(options));
       cutOwnersPath(cdn);
-      assert.deepEqual(await watchChecks(cdn, 9000), []);
+      assert.deepEqual(await watchDeputies(cdn, 9000), []);
       assertDown(cdn, A_CACHES);
-      assert.deepEqual(await watchChecks(cdn, 60_000), []);
+      assert.deepEqual(await watchDeputies(cdn, 60_000), []);
       assertDown(cdn, A_CACHES);
       for (const monitor of cdn.monitors) assert.doesNotMatch(textOf(monitor, 'a1-0'), /down from/);
       cdn.pathOf = () => 'open';
@@ -128,7 +128,7 @@ describe('a poll from far away that loses its packets takes no cache down', () =
     assert.ok(endMs > 0 && endMs < clock.nowMs);
   }
 
-  it("if it is the first check after the owner's path is lost", async () => {
+  it("if it is a deputy's first poll after the owner's path is lost", async () => {
     for (const delayMs of DELAYS_MS) {
       const cdn = await started(cdnOf({ groups, roundTripMs: 400 }));
       await cdn.run(delayMs);
@@ -163,7 +163,7 @@ it('a group whose uplink returns for only a second takes no cache down', async (
   }
 });
 
-it('a monitor that was cut off finishes its checks before it serves a cache that has died since', async () => {
+it('a monitor that was cut off finishes its second opinions before it serves a cache that has died since', async () => {
   for (const delayMs of DELAYS_MS) {
     const cdn = await started(cdnOf({ intervalMs: 2000, peerIntervalMs: 2000, groupFailoverMs: 60_000 }));
     const setNetwork = (isUp: boolean): void => {
@@ -192,7 +192,7 @@ it("a cachegroup that refuses connections is down within 9 s if the only other g
   }
 });
 
-describe('with two IP families, and a monitor that has just died and sends no checks', () => {
+describe('with two IP families, and a monitor that has just died and sends no second opinions', () => {
   async function dualStack(delayMs: number): Promise<SimulatedCdn> {
     const cdn = await started(cdnOf({ families: ['ipv4', 'ipv6'] }));
     await cdn.run(delayMs);
@@ -250,12 +250,12 @@ describe("when a group's monitors die", () => {
     assert.equal((await cdn.run(20_000)).alive.filter((one) => one.polls(cacheName('a1-0'))).length, 1);
   });
 
-  it('with groupFailoverMs 0, no other group polls or checks its caches', async () => {
+  it('with groupFailoverMs 0, no other group polls its caches', async () => {
     const cdn = await started(cdnOf({ groupFailoverMs: 0 }));
     forbidDown(cdn);
     kill(cdn, 'a');
     for (const cache of cdn.caches) if (cache.name === 'a1-0') cache.state = 'silent';
-    assert.deepEqual(await watchChecks(cdn, 120_000), []);
+    assert.deepEqual(await watchDeputies(cdn, 120_000), []);
     for (const monitor of cdn.alive) assert.equal(monitor.polls(cacheName('a1-0')), false);
     assertDown(cdn, []);
   });
@@ -278,7 +278,7 @@ describe('a monitor that starts beside a dead group serves within 20 s', () => {
   const options = { groupFailoverMs: 60_000 };
   const isOther = (_name: string, group: string): boolean => group !== 'a';
 
-  it("with its own checks of that group's caches", async () => {
+  it("with its own polls of that group's caches", async () => {
     const cdn = cdnOf(options);
     for (const cache of cdn.caches) if (cache.name === 'a1-1') cache.state = 'silent';
     assertDown(await cdn.start(isOther).run(20_000), ['a1-1']);
@@ -356,7 +356,7 @@ describe('unreachableCachegroups', () => {
   });
 });
 
-it("checks do not keep a dead member's answer in force while the other member sees an overload", async () => {
+it("second opinions do not keep a dead member's answer in force while the other member sees an overload", async () => {
   for (const delayMs of DELAYS_MS) {
     const cdn = await started(cdnOf({ groups: { ...GROUPS, a: { ...GROUPS.a, members: 2 } } }));
     await cdn.run(delayMs);

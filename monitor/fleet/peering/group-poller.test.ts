@@ -119,22 +119,22 @@ describe('the members of another group', () => {
     };
     const { poller, answers } = pollerOf(t, () => {}, listen);
     poller.apply([groupOf('apac', members)], { ...pollOptions, intervalMs });
-    const [[announcer, announce] = []] = listeners;
-    assert.ok(announcer && announce && listeners.size === 1);
-    return { listeners, answers, announcer, announce };
+    const [[listenedTo, announce] = []] = listeners;
+    assert.ok(listenedTo && announce && listeners.size === 1);
+    return { listeners, answers, listenedTo, announce };
   }
 
-  it('have one announcer, which is polled immediately after a change', async (t) => {
-    const { answers, announcer, announce } = await listening(t, 3_600_000);
+  it('have one that this monitor listens to, and polls immediately after a change', async (t) => {
+    const { answers, listenedTo, announce } = await listening(t, 3_600_000);
     announce();
     await until('it has answered', () => answers.length === 1);
-    assert.equal(answers[0]?.member, announcer.name);
+    assert.equal(answers[0]?.member, listenedTo.name);
   });
 
-  it('get another announcer if theirs fails', async (t) => {
-    const { listeners, announcer } = await listening(t, pollOptions.intervalMs);
-    announcer.isHealthy = false;
-    await until('the announcer is replaced', () => !listeners.has(announcer));
+  it('replace that member if it fails', async (t) => {
+    const { listeners, listenedTo } = await listening(t, pollOptions.intervalMs);
+    listenedTo.isHealthy = false;
+    await until('the member is replaced', () => !listeners.has(listenedTo));
     assert.equal(listeners.size, 1);
   });
 

@@ -28,7 +28,7 @@ function filesOf(t: TestContext, pem: SitePem, more: Pick<CertificateFilesOption
     onChange: () => void seen.changes++,
   });
   t.after(() => rmSync(folder, { recursive: true, force: true }));
-  // The tests call `check` themselves.
+  // The tests call `reload` themselves.
   const start = (): Promise<void> => files.start().finally(() => files.stop());
   return { folder, paths, files, seen, start };
 }

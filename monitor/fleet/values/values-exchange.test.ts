@@ -75,13 +75,13 @@ it("failed polls leave only the capacity, unless another member's polls succeed"
   assert.deepEqual(seenBy('amer-0'), { ...NO_VALUES, ...capacities });
 });
 
-it("another group's checks replace failed polls on every monitor, while the cache answers", async (t) => {
+it("another group's second opinions replace failed polls on every monitor, while the cache answers", async (t) => {
   const names = ['emea-0', 'emea-1', 'amer-0', 'amer-1', 'apac-0'];
   const { monitors, cut } = await start(t, ...names);
   const substitutes = () => names.map((name) => monitors.exchangeOf(name).substituteOf(edge));
   cut('emea-0>amer-0', 'emea-0>amer-1');
   monitors.measure('emea-0', edge, {});
-  monitors.checks.set(`amer-0 ${edge}`, busy);
+  monitors.opinions.set(`amer-0 ${edge}`, busy);
   await monitors.run(7);
   assert.deepEqual(
     substitutes(),

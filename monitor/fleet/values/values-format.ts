@@ -18,7 +18,7 @@ export interface Poller {
 /** `takenMs` is the time at which the poller reported the values, on this monitor's monotonic clock. */
 export interface Origin extends Poller {
   readonly takenMs: number;
-  /** True if the values come from checks. A response may then have a second row for the cache, from polls. */
+  /** True if the values come from second opinions. A response may then have a second row for the cache, from polls. */
   readonly isCheck: boolean;
 }
 

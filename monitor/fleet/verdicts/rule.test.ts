@@ -46,7 +46,7 @@ const poll = (
   ...{ lastPollMs: NOW, sequence: 1, changedMs: NOW, ...changes },
 });
 
-const check: typeof poll = (observer, result, changes) =>
+const opinion: typeof poll = (observer, result, changes) =>
   poll(observer, result, { isScheduled: false, ...changes });
 
 const LAST = poll(a0, 'healthy', { atMs: NOW - 3000 });
@@ -75,22 +75,22 @@ function assertRow(
 }
 
 const [up, unhealthy, failed] = [poll(a0, 'healthy'), poll(a0, 'unhealthy'), poll(a0, 'failed')];
-const checkedUp = check(b0, 'healthy');
+const deputyUp = opinion(b0, 'healthy');
 const OVERDUE = { isOverdue: true };
 const PESSIMISTIC = { protocol: 'pessimistic', usesSecondOpinions: false } as const;
 
 describe('row "status"', () => {
   const adminDown = { status: 'ADMIN_DOWN' } as const;
   it('comes first for a cache that is not REPORTED', () => assertRow([up], adminDown, 'status', up));
-  it('prefers an answer to a failure', () => assertRow([failed, checkedUp], adminDown, 'status', checkedUp));
+  it('prefers an answer to a failure', () => assertRow([failed, deputyUp], adminDown, 'status', deputyUp));
   it('prefers a failure to the last state', () => assertRow([failed], adminDown, 'status', failed));
   it('falls back to the last state', () => assertRow([], adminDown, 'status', LAST));
 });
 
 describe('row "owner"', () => {
   const memberUp = poll(a1, 'healthy');
-  it('outranks other pollers and checks', () =>
-    assertRow([unhealthy, checkedUp, poll(c0, 'healthy')], {}, 'owner', unhealthy));
+  it('outranks other pollers and second opinions', () =>
+    assertRow([unhealthy, deputyUp, poll(c0, 'healthy')], {}, 'owner', unhealthy));
   it("outranks another member's failure", () => assertRow([failed, memberUp], {}, 'owner', memberUp));
   it('takes the healthy answer if optimistic', () => assertRow([unhealthy, memberUp], {}, 'owner', memberUp));
   it('takes the unhealthy answer if pessimistic', () =>
@@ -102,7 +102,7 @@ describe('an answer that is followed by bad news', () => {
   const memberFailed = poll(a1, 'failed');
   it('counts during the wait', () => assertRow([LAST, memberFailed], {}, 'owner', LAST));
   it('does not count after the wait', () => assertRow([LAST, memberFailed], OVERDUE, 'down', memberFailed));
-  it('yields to an unhealthy answer after the wait, even from a monitor that is no witness', () => {
+  it('yields to an unhealthy answer after the wait, even from a monitor that does not normally reach the cache', () => {
     const news = poll(a1, 'unhealthy');
     assertRow([LAST, news], { ...OVERDUE, normallyReaches: () => false }, 'owner', news);
   });
@@ -119,25 +119,26 @@ describe('an answer that is followed by bad news', () => {
   it('counts if the news began before it', () =>
     assertRow([LAST, { ...memberFailed, sinceMs: LAST.atMs - HOP_MS }], OVERDUE, 'owner', LAST));
   it('counts if the news has a lower rank', () =>
-    assertRow([LAST, check(b0, 'failed')], OVERDUE, 'owner', LAST));
-  it('becomes a last state if the failure is not from a witness', () =>
+    assertRow([LAST, opinion(b0, 'failed')], OVERDUE, 'owner', LAST));
+  it('becomes a last state if the failing monitor does not normally reach the cache', () =>
     assertRow([LAST, memberFailed], { ...OVERDUE, normallyReaches: (one) => one !== a1 }, 'unknown', LAST));
 });
 
 describe('row "other"', () => {
-  it('takes a check if the owner fails', () => assertRow([failed, checkedUp], OVERDUE, 'other', checkedUp));
-  it("prefers another group's scheduled poll to a check", () => {
+  it('takes a second opinion if the owner fails', () =>
+    assertRow([failed, deputyUp], OVERDUE, 'other', deputyUp));
+  it("prefers another group's scheduled poll to a second opinion", () => {
     const scheduled = poll(c0, 'unhealthy');
-    assertRow([failed, checkedUp, scheduled], {}, 'other', scheduled);
+    assertRow([failed, deputyUp, scheduled], {}, 'other', scheduled);
   });
-  it("ranks an owner's check like any other", () => {
-    const own = check(a1, 'healthy');
+  it("ranks an owner's second opinion like any other", () => {
+    const own = opinion(a1, 'healthy');
     assertRow([own], {}, 'other', own);
   });
-  it('ignores checks without second opinions', () =>
-    assertRow([failed, checkedUp], { usesSecondOpinions: false }, 'down', failed));
-  it('takes a check without second opinions if the cache has no poller', () =>
-    assertRow([checkedUp], { usesSecondOpinions: false }, 'other', checkedUp));
+  it('ignores deputies if second opinions are off', () =>
+    assertRow([failed, deputyUp], { usesSecondOpinions: false }, 'down', failed));
+  it('follows a deputy if the cache has no poller, even if second opinions are off', () =>
+    assertRow([deputyUp], { usesSecondOpinions: false }, 'other', deputyUp));
 });
 
 const OVERLOAD = poll(a0, 'unhealthy', {
@@ -150,39 +151,39 @@ describe('a cache that was overloaded when its owner last reached it', () => {
     last,
     overloadsSinceMs: NOW + polls * intervalMs - measuringMs({ ...NO_CONFIG, intervalMs }),
   });
-  it('stays down against a healthy check for 12 polls', () => {
-    assertRow([failed, checkedUp], after(11), 'other', OVERLOAD);
-    assertRow([failed, checkedUp], after(12), 'other', checkedUp);
+  it('stays down against a healthy second opinion for 12 polls', () => {
+    assertRow([failed, deputyUp], after(11), 'other', OVERLOAD);
+    assertRow([failed, deputyUp], after(12), 'other', deputyUp);
   });
   it('also stays down if it broke a threshold on statistics', () => {
     const last = {
       ...OVERLOAD,
       verdict: verdictOf('REPORTED - proxy.process.connections too high (9.00 > 5.00)'),
     };
-    assertRow([failed, checkedUp], after(1, last), 'other', last);
+    assertRow([failed, deputyUp], after(1, last), 'other', last);
   });
   it("follows another group's scheduled poll", () => {
     const scheduled = poll(b0, 'healthy');
     assertRow([failed, scheduled], after(1), 'other', scheduled);
   });
-  it('follows an unhealthy check', () => {
-    const checked = check(b0, 'unhealthy');
-    assertRow([failed, checked], after(1), 'other', checked);
+  it('follows an unhealthy second opinion', () => {
+    const ofDeputy = opinion(b0, 'unhealthy');
+    assertRow([failed, ofDeputy], after(1), 'other', ofDeputy);
   });
-  it('follows a check that can see the cause', () =>
-    assertRow([failed, checkedUp], after(1, unhealthy), 'other', checkedUp));
-  it('follows a check if the overload came from a check', () =>
-    assertRow([failed, checkedUp], after(1, { ...OVERLOAD, isScheduled: false }), 'other', checkedUp));
+  it('follows a second opinion that can see the cause', () =>
+    assertRow([failed, deputyUp], after(1, unhealthy), 'other', deputyUp));
+  it('follows a second opinion if the overload came from a second opinion', () =>
+    assertRow([failed, deputyUp], after(1, { ...OVERLOAD, isScheduled: false }), 'other', deputyUp));
 });
 
 describe('row "waiting"', () => {
-  const allFailed = [failed, check(b0, 'failed'), check(c0, 'failed')];
+  const allFailed = [failed, opinion(b0, 'failed'), opinion(c0, 'failed')];
   it('keeps the last state until all monitors have failed', () =>
     assertRow(allFailed.slice(0, 2), {}, 'waiting', LAST));
   it('ends when all monitors have failed', () =>
     assert.deepEqual(decide(factsOf(allFailed, {})), { row: 'down', by: failed }));
   it('ignores failures from before the last answer', () =>
-    assertRow(allFailed.with(2, check(c0, 'failed', { atMs: LAST.atMs })), {}, 'waiting', LAST));
+    assertRow(allFailed.with(2, opinion(c0, 'failed', { atMs: LAST.atMs })), {}, 'waiting', LAST));
   it('ends when the time is over', () => assertRow([failed], OVERDUE, 'down', failed));
   it('does not apply without second opinions', () =>
     assertRow([failed], { usesSecondOpinions: false }, 'down', failed));
@@ -193,20 +194,20 @@ describe('row "down"', () => {
   const memberUp = poll(a1, 'healthy');
   it('needs a confirmed failure', () =>
     assertRow([{ ...failed, isConfirmed: false }], OVERDUE, 'unknown', LAST));
-  it('needs a witness', () =>
+  it('needs a monitor that normally reaches the cache', () =>
     assertRow([failed], { ...OVERDUE, normallyReaches: () => false }, 'unknown', LAST));
-  it("accepts a witness's check", () => {
-    const checked = check(b0, 'failed');
-    assertRow([failed, checked], { ...OVERDUE, normallyReaches: (one) => one === b0 }, 'down', checked);
+  it('accepts the second opinion of such a monitor', () => {
+    const ofDeputy = opinion(b0, 'failed');
+    assertRow([failed, ofDeputy], { ...OVERDUE, normallyReaches: (one) => one === b0 }, 'down', ofDeputy);
   });
-  it('accepts a witness of the other IP family, if that takes the cache down', () => {
+  it('accepts such a monitor of the other IP family, if that takes the cache down', () => {
     const beside = (...observations: Observation[]): Partial<Facts> => ({
       ...{ ...OVERDUE, normallyReaches: () => false },
       otherFamily: () => factsOf(observations, OVERDUE),
     });
     assertRow([failed], beside(failed), 'down', failed);
-    assertRow([failed], beside(failed, checkedUp), 'unknown', LAST);
-    assertRow([check(b0, 'failed')], beside(failed), 'unknown', LAST);
+    assertRow([failed], beside(failed, deputyUp), 'unknown', LAST);
+    assertRow([opinion(b0, 'failed')], beside(failed), 'unknown', LAST);
   });
   it('does not apply if any monitor has had an answer since the failure began', () => {
     assertRow([failed], { ...OVERDUE, answeredMs }, 'down', failed);
@@ -215,10 +216,10 @@ describe('row "down"', () => {
   it('ignores that answer without second opinions', () =>
     assertRow([failed], { usesSecondOpinions: false, answeredMs: answeredMs + 1 }, 'down', failed));
   it('outranks answers if pessimistic', () => assertRow([failed, memberUp], PESSIMISTIC, 'down', failed));
-  it('does not outrank them with a failed check', () =>
-    assertRow([check(b0, 'failed'), memberUp], PESSIMISTIC, 'owner', memberUp));
-  it('outranks them with a failed poll, even beside a failed check', () =>
-    assertRow([check(b0, 'failed'), failed, memberUp], PESSIMISTIC, 'down', failed));
+  it('does not outrank them with a failed second opinion', () =>
+    assertRow([opinion(b0, 'failed'), memberUp], PESSIMISTIC, 'owner', memberUp));
+  it('outranks them with a failed poll, even beside a failed second opinion', () =>
+    assertRow([opinion(b0, 'failed'), failed, memberUp], PESSIMISTIC, 'down', failed));
 });
 
 describe('rows "unknown" and "no-state"', () => {
@@ -260,7 +261,7 @@ function published(
 }
 
 describe('the published status', () => {
-  const [memberUp, bFailed, cFailed] = [poll(a1, 'healthy'), check(b0, 'failed'), check(c0, 'failed')];
+  const [memberUp, bFailed, cFailed] = [poll(a1, 'healthy'), opinion(b0, 'failed'), opinion(c0, 'failed')];
   const cases: readonly (readonly [
     what: string,
     result: AddressVerdict | null,
@@ -268,9 +269,9 @@ describe('the published status', () => {
     text: string,
   ])[] = [
     ["the owner's answer", published([up]), true, TEXTS.healthy],
-    ['an answer beside a failed check', published([up, bFailed]), true, TEXTS.healthy],
+    ['an answer beside a failed second opinion', published([up, bFailed]), true, TEXTS.healthy],
     ['a wait', published([failed]), true, TEXTS.healthy],
-    ['a lost path', published([failed, checkedUp]), true, 'REPORTED - down from a, up from b: timed out'],
+    ['a lost path', published([failed, deputyUp]), true, 'REPORTED - down from a, up from b: timed out'],
     ["another member's failure", published([failed, memberUp]), true, TEXTS.healthy],
     [
       "this member's failure",
@@ -279,20 +280,20 @@ describe('the published status', () => {
       'REPORTED - down from a-0, up from a-1: timed out',
     ],
     [
-      'an unhealthy check',
-      published([failed, check(b0, 'unhealthy')]),
+      'an unhealthy second opinion',
+      published([failed, opinion(b0, 'unhealthy')]),
       false,
       'REPORTED - down from a, unhealthy from b (loadavg too high (30.00 > 25.00)): timed out',
     ],
     [
       'an earlier overload',
-      published([failed, checkedUp], { last: OVERLOAD }),
+      published([failed, deputyUp], { last: OVERLOAD }),
       false,
       'REPORTED - overloaded when it last answered; down from a: timed out',
     ],
     [
       'failures of all groups, the pollers first',
-      published([bFailed, check(a0, 'failed'), poll(c0, 'failed')]),
+      published([bFailed, opinion(a0, 'failed'), poll(c0, 'failed')]),
       false,
       'REPORTED - down from c, a, b: timed out',
     ],
@@ -318,8 +319,8 @@ describe('the published status', () => {
   it('is missing without a state', () => assert.equal(published([], { last: null }), null));
 
   it('names the group that reaches the cache only if the cache is healthy', () => {
-    assert.equal(published([failed, checkedUp])?.upFrom, 'b');
-    assert.equal(published([failed, check(b0, 'unhealthy')])?.upFrom, null);
+    assert.equal(published([failed, deputyUp])?.upFrom, 'b');
+    assert.equal(published([failed, opinion(b0, 'unhealthy')])?.upFrom, null);
   });
 
   it('shows whether a cache that is out of service answers', () => {
@@ -342,7 +343,7 @@ describe('the published status', () => {
   });
 });
 
-describe('the wait for checks over the second IP family', () => {
+describe('the wait for second opinions over the second IP family', () => {
   function deadlineAfter(answer: Observation): number {
     const addresses: Address[] = [];
     const state = { monitored: monitoredCache() } as CacheState;
@@ -364,7 +365,7 @@ describe('the wait for checks over the second IP family', () => {
 
   for (const isUndated of [false, true]) {
     it(`is a whole one after ${isUndated ? 'an undated' : 'a dated'} answer`, () =>
-      assert.equal(deadlineAfter(check(b0, 'healthy', { isUndated, atMs: NOW + 300 })), 5000));
+      assert.equal(deadlineAfter(opinion(b0, 'healthy', { isUndated, atMs: NOW + 300 })), 5000));
   }
 });
 
@@ -373,9 +374,9 @@ describe('the last deputy gets no extra time', () => {
   const isLast = (...others: Observation[]) =>
     haveMostDeputiesFailed({ observations: [...owners, ...others], path: '', answeredMs: NEVER });
 
-  it('after two failed checks', () => {
-    assert.equal(isLast(check(b0, 'failed')), false);
-    assert.equal(isLast(check(b0, 'failed'), check(c0, 'failed')), true);
+  it('after two failed second opinions', () => {
+    assert.equal(isLast(opinion(b0, 'failed')), false);
+    assert.equal(isLast(opinion(b0, 'failed'), opinion(c0, 'failed')), true);
   });
 
   it('after two failed polls by a second group, as in a handover', () => {

@@ -22,8 +22,8 @@ export class ValueMonitors {
     string,
     (...request: [...Parameters<RequestListener>, pass: () => void]) => void
   >();
-  /** The values that the checks of `MONITOR CACHE` measure. */
-  readonly checks = new Map<string, CacheValues>();
+  /** The values that the second opinions of `MONITOR CACHE` measure. */
+  readonly opinions = new Map<string, CacheValues>();
   /** The caches from which no monitor gets an answer. */
   readonly dead = new Set<CacheName>();
   readonly warnings: string[] = [];
@@ -107,7 +107,7 @@ export class ValueMonitors {
       now: () => this.nowMs,
       states: { sorted: [...states.values()], get: (cache) => states.get(cache) },
       opinionsOf: (cache) => {
-        const values = this.checks.get(`${self} ${cache}`);
+        const values = this.opinions.get(`${self} ${cache}`);
         return values === undefined ? null : stateOf(cache, values).polls;
       },
       isAnswering: (cache) => !this.dead.has(cache),
