@@ -1,8 +1,7 @@
 import { cacheName, type DeliveryServiceId, deliveryServiceId, monitorName } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
 import { truncated } from '../../common/message-text.ts';
-import { fits, read } from '../api/reader.ts';
-import { amount } from '../api/shapes.ts';
+import { read } from '../api/reader.ts';
 import { cacheReport, summedReports } from '../api/transfer-routes.ts';
 import { quotable, Unreadable, withErrorPrefix } from '../parse/unreadable.ts';
 import type { CacheReport } from './received-reports.ts';
@@ -114,7 +113,8 @@ function readServices(services: unknown): SummedValues {
     }
     for (let index = 0; index < RATES; index++) {
       const rate: unknown = values[COUNTERS + index];
-      if (!fits(amount, rate)) throw new Unreadable(`delivery service "${id}" has an invalid rate`);
+      if (typeof rate !== 'number' || !Number.isFinite(rate) || rate < 0)
+        throw new Unreadable(`delivery service "${id}" has an invalid rate`);
       rates[service * RATES + index] = quantized(Math.min(rate, MAX_RATE));
     }
   }
