@@ -8,12 +8,6 @@ export function nullIfMissing(error: unknown): null {
   throw error;
 }
 
-/** Returns a text that changes whenever the file is replaced, is written to, or gets other permissions. */
-export async function fileStamp(file: string): Promise<string> {
-  const found = await stat(file, { bigint: true }).catch(() => null);
-  return found === null ? 'none' : [found.dev, found.ino, found.size, found.mtimeNs, found.ctimeNs].join(' ');
-}
-
 /** Lets `write` create `temporary`, and renames that to `file`. A failure leaves no temporary file. */
 export async function writeAtomically(
   file: string,

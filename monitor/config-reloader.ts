@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { replaceFile } from '../common/files.ts';
 import { messageOf } from '../common/log.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
+import { WatchedFile } from '../common/watched-file.ts';
 import type { Arguments } from './config/arguments.ts';
 import { SettingsError } from './config/read-keys.ts';
 import {
@@ -13,7 +14,7 @@ import {
   urlMissing,
 } from './config/read-settings.ts';
 import { hasSource } from './config/settings.ts';
-import { WatchedFile } from './config/text-file.ts';
+import { readLimitedText } from './config/text-file.ts';
 import { logUnknownKeys } from './config/unknown-key.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import type { TrafficMonitor } from './traffic-monitor.ts';
@@ -94,6 +95,7 @@ export class ConfigReloader {
     if (files.cdn !== undefined || !(await isFile(files.opsCfg))) return;
     this.#watched = new WatchedFile({
       path: files.opsCfg,
+      read: readLimitedText,
       onContent: () => this.#queue(() => this.#reloadOps()),
       onProblem: (reason) =>
         monitor.reportError(

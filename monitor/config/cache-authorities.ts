@@ -2,7 +2,8 @@ import type { SecureContext } from 'node:tls';
 import { systemAuthorities, trustContext } from '../../common/http/trust.ts';
 import { type Log, messageOf } from '../../common/log.ts';
 import { certificatesIn } from '../../common/pem.ts';
-import { WatchedFile } from './text-file.ts';
+import { WatchedFile } from '../../common/watched-file.ts';
+import { readLimitedText } from './text-file.ts';
 
 /**
  * Creates a TLS context that trusts these authorities in addition to the system's.
@@ -40,6 +41,7 @@ export class CacheAuthorities {
     }
     this.#watched = new WatchedFile({
       path: file,
+      read: readLimitedText,
       onContent: (pem) => this.#use(pem, file),
       onProblem: (reason) => this.#refuse(file, reason),
     });

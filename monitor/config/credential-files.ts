@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { FileWatcher } from '../../common/file-watcher.ts';
 import { nullIfMissing } from '../../common/files.ts';
 import { type Log, messageOf } from '../../common/log.ts';
 import { checkReplacement } from '../../common/pem.ts';
@@ -11,7 +12,6 @@ import {
   parseClientCertificate,
   validityProblem,
 } from '../../common/traffic-ops/client-certificate.ts';
-import { FileWatcher } from './file-watcher.ts';
 import type { OpsSettings } from './settings.ts';
 import { readText } from './text-file.ts';
 

@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { WatchedFile } from './text-file.ts';
+import { WatchedFile } from '../../common/watched-file.ts';
+import { readLimitedText } from './text-file.ts';
 
 it('a watched file behind a symbolic link is read again after each chmod', async (t) => {
   const { readFile } = fs;
@@ -25,7 +26,13 @@ it('a watched file behind a symbolic link is read again after each chmod', async
   symlinkSync(file, link);
   const seen: string[] = [];
   const note = (text: string): void => void seen.push(text.replace(/:.*/, ''));
-  const watched = new WatchedFile({ path: link, onContent: note, onProblem: note, checkIntervalMs: 10 });
+  const watched = new WatchedFile({
+    path: link,
+    read: readLimitedText,
+    onContent: note,
+    onProblem: note,
+    checkIntervalMs: 10,
+  });
   t.after(() => watched.stop());
   await watched.start();
   chmodSync(file, 0o600);

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { describe, it, type TestContext, test } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
 import { decodeText } from '../../common/text-encoding.ts';
-import { WatchedFile } from './text-file.ts';
+import { WatchedFile } from '../../common/watched-file.ts';
+import { readLimitedText } from './text-file.ts';
 
 describe('a text file is read as editors save it', () => {
   const text = '{"url": "https://straße.example.net"}\r\n';
@@ -52,6 +53,7 @@ async function follow(
   const file = join(folder, 'assignment.json');
   const watched = new WatchedFile({
     path: file,
+    read: readLimitedText,
     onContent: (content) => contents.push(content),
     onProblem: (reason) => problems.push(reason),
     ...(checkIntervalMs === undefined ? {} : { checkIntervalMs }),

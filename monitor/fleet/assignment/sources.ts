@@ -6,8 +6,9 @@ import {
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import type { CdnName, MonitorName } from '../../../common/ids.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
+import { WatchedFile } from '../../../common/watched-file.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { WatchedFile } from '../../config/text-file.ts';
+import { readLimitedText } from '../../config/text-file.ts';
 import type { AssignmentSource, Refusal } from '../../peers/groups-view.ts';
 import type { ClusterLink } from './cluster-link.ts';
 import type { MemberReport } from './member-lease.ts';
@@ -114,6 +115,7 @@ export class AssignmentSources {
     const decode = await assignmentDecoderFor(path);
     this.#file = new WatchedFile({
       path,
+      read: readLimitedText,
       onContent: (content) => this.#offerText(content, decode, 'file', path),
       onProblem: (reason) => this.#refuse('file', `${path} cannot be read: ${reason}`),
     });

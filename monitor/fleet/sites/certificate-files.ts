@@ -1,5 +1,5 @@
+import { FileWatcher } from '../../../common/file-watcher.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
-import { FileWatcher } from '../../config/file-watcher.ts';
 import type { SiteSettings } from '../../config/settings.ts';
 import { readText } from '../../config/text-file.ts';
 import { hostsProblem, SiteCertificate } from '../links/certificate.ts';

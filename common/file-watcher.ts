@@ -1,4 +1,4 @@
-import { messageOf } from '../../common/log.ts';
+import { messageOf } from './log.ts';
 
 export interface FileWatcherOptions {
   /** Reads the files, and applies them if they have changed. Rejects if they cannot be used. */
