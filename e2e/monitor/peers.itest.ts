@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type CacheName, monitorName } from '../../common/ids.ts';
 import { sleep, until } from '../../common/testing/waiting.ts';
+import { PeerConnection } from '../../monitor/fleet/peering/peer-poller.ts';
+import type { FetchOutcome } from '../../monitor/poll/exchange.ts';
 import { type MonitorChild, MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { freePort } from '../../monitor/testing/servers.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
@@ -213,4 +215,23 @@ test('the timeline calls a peer lost after a crash, but not after a clean stop',
   third.child.signal('SIGKILL');
   await until('the third is lost', async () => (await kinds(third))[0] === 'down');
   assert.equal((await kinds(second))[0], 'stopped');
+});
+
+test('a peer gets the cause of a failure as fields, and other clients get the entry of the Go monitor', async (t) => {
+  const { cdn, first } = await threeMonitors(t, {});
+  const { name } = cdn.world.caches[0] ?? assert.fail();
+  await cdn.farm.update(name, { behaviour: { kind: 'reset' } });
+  await until('it is down', async () => (await isUp(first, name, '?raw')) === false);
+  const path = '/publish/CrStates?raw';
+  const options = { intervalMs: 1000, timeoutMs: 60_000, keepAlive: false, accept: '*/*', maxBodyBytes: 1e6 };
+  const peer = new PeerConnection(`http://127.0.0.1:${first.folder.port}${path}`, 'tm', options, 2);
+  t.after(() => peer.close());
+  await until('the peer has the cause', async () => {
+    const outcome = await new Promise<FetchOutcome>((resolve) => peer.fetch(resolve));
+    assert.ok(outcome.kind === 'answer');
+    return /^connection (reset|closed)/.test(
+      JSON.parse(String(outcome.body)).caches[name].findings?.cause.summary,
+    );
+  });
+  assert.doesNotMatch((await first.folder.get(path)).text, /findings/);
 });

@@ -9,6 +9,9 @@ export const SNAPSHOT_STATE_ROUTE = '/api/snapshot-state';
 export const SECOND_OPINION_ROUTE = '/api/second-opinion';
 export const NEWS_ROUTE = '/api/verdict-news';
 
+/** Asks for findings in `/publish/CrStates?raw`. It is a header, so that the URL stays that of the Go monitor. */
+export const FINDINGS_HEADER = 'tm-findings';
+
 /** The routes that a monitor may lack, by its release or by its mode. */
 const IN_BOTH_MODES = [HISTORY_ROUTE, SNAPSHOT_STATE_ROUTE, SECOND_OPINION_ROUTE];
 export const OPTIONAL_ROUTES = [OBSERVATIONS_ROUTE, VALUES_ROUTE, ...IN_BOTH_MODES];

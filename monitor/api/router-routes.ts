@@ -1,6 +1,7 @@
 /** The two routes that Traffic Router polls. */
 import { findings } from './observations-route.ts';
-import { flag, json, NO_QUORUM, NOT_READY, type RouteDescription } from './operation.ts';
+import { flag, json, NO_QUORUM, NOT_READY, query, type RouteDescription } from './operation.ts';
+import { FINDINGS_HEADER } from './paths.ts';
 import { about, anything, boolean, dateTime, list, map, named, object, string } from './shapes.ts';
 import { stay } from './shared-schemas.ts';
 
@@ -14,7 +15,7 @@ const cacheState = named(
       status: string('The status in Traffic Ops and the reason, such as `REPORTED - available`.'),
       lastPoll: dateTime('`0001-01-01T00:00:00Z` if the cache has never been polled.'),
     },
-    { findings: about(findings, 'Only with `raw` in legacy mode, for a cache that is overloaded or held.') },
+    { findings: about(findings, 'Only with `TM-Findings`, and not for a healthy or unpolled cache.') },
   ),
 );
 
@@ -38,6 +39,7 @@ export const routerRoutes: readonly RouteDescription[] = [
     parameters: [
       flag('raw', "Only this monitor's own verdicts, without peers and minimums. It needs no quorum."),
       flag('local', "In distributed mode, only the caches that this monitor's group polls."),
+      { ...query(FINDINGS_HEADER, 'With `raw`, any value adds `findings`. Peers send it.'), in: 'header' },
     ],
     body: json(named('CrStates', crStates)),
     hasEtag: true,

@@ -34,7 +34,7 @@ export interface PeerAnswer {
 /** The answer of a peer that has not responded, or whose response was unreadable. */
 export const NO_ANSWER: PeerAnswer = { caches: new Map(), deliveryServices: new Map() };
 
-/** Each cache needs six values, so this allows 150,000 caches. */
+/** A healthy cache needs six values, and a failed one about ten, so this allows about 100,000 caches. */
 const MAX_VALUES = 1_000_000;
 
 /**

@@ -27,6 +27,8 @@ export interface ConnectionOptions {
   /** The `Authorization` header, if any. */
   readonly authorization?: string | undefined;
   readonly accept: string;
+  /** More lines of the request header. They are not checked, so they must be constants. */
+  readonly headerLines?: readonly string[];
   /** Called for each request. Defaults to true. */
   readonly asksForGzip?: (() => boolean) | undefined;
   readonly userAgent: string;
@@ -318,6 +320,7 @@ function requestOf({
   host = fqdn,
   authorization,
   accept,
+  headerLines = [],
   userAgent,
   keepAlive,
 }: ConnectionOptions): string | null {
@@ -330,6 +333,7 @@ function requestOf({
     `user-agent: ${userAgent}`,
     `accept: ${accept}`,
     GZIP_HEADER,
+    ...headerLines,
     ...(authorization === undefined ? [] : [`authorization: ${authorization}`]),
     '\r\n',
   ].join('\r\n');

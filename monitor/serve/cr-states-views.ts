@@ -36,7 +36,7 @@ export function crStatesViews(
 ): CrStatesViews {
   const all = viewOf(() => withFormerNames(combined, newNames()), combined.deliveryServices);
   if (group === null) {
-    const forPeers = { staysForPeers: () => combined.stays(Date.now()), hasFindings: true };
+    const forPeers = { staysForPeers: () => combined.stays(Date.now()) };
     const raw = viewOf(() => states.sorted, combined.localServices, forPeers);
     return { all, raw, local: all };
   }
@@ -65,7 +65,7 @@ function withFormerNames(combined: CombinedStates, newNames: NewNames): CrStates
 const viewOf = (
   sorted: () => CrStatesView['sorted'],
   deliveryServices: CrStatesView['deliveryServices'],
-  forPeers: Pick<CrStatesView, 'staysForPeers' | 'hasFindings'> = {},
+  forPeers: Pick<CrStatesView, 'staysForPeers'> = {},
 ): CrStatesView => ({
   get sorted() {
     return sorted();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
-import { type Cause, HEALTHY } from '../health/cause.ts';
+import { type Cause, HEALTHY, NO_CAUSE } from '../health/cause.ts';
 import { explain } from '../health/explain.ts';
 import { findingsOf } from '../health/findings.ts';
 import { heldCause } from '../health/overload.ts';
@@ -184,11 +184,13 @@ describe('findings in CrStates', () => {
     T,
   );
   const write = (cause: Cause, hasFindings: boolean) =>
-    new CrStatesWriter({
-      sorted: [{ monitored: { name: cacheName('edge') }, verdict: { ...DOWN, cause }, lastPollMs: T }],
-      deliveryServices: { sorted: [], isAvailable: () => false },
+    new CrStatesWriter(
+      {
+        sorted: [{ monitored: { name: cacheName('edge') }, verdict: { ...DOWN, cause }, lastPollMs: T }],
+        deliveryServices: { sorted: [], isAvailable: () => false },
+      },
       hasFindings,
-    })
+    )
       .write()
       .toString();
   const causeIn = (body: string) => readPeerAnswer(Buffer.from(body), T).caches.get(cacheName('edge'))?.cause;
@@ -202,6 +204,23 @@ describe('findings in CrStates', () => {
     );
   });
 
+  const causes: readonly Cause[] = [
+    { kind: 'poll-failed', reason: 'a; reported by b', isTooSlow: true, second: null, interfaces: [] },
+    { kind: 'passed', interfaces: [{ name: 'eth0:1', kind: 'missing' }] },
+    { kind: 'out-of-service', status: 'ADMIN_DOWN', isAnswering: true, interfaces: [] },
+    { kind: 'not-available', interfaces: [] },
+    { kind: 'profile-missing', interfaces: [] },
+  ];
+  for (const cause of causes)
+    it(`explain the cause "${cause.kind}" without the text, and have the same facts`, () => {
+      const received = causeIn(write(cause, true).replace(/"status":"[^"]*"/, '"status":"other words"'));
+      assert.equal(JSON.stringify(explain(received)), JSON.stringify(explain(cause)));
+      assert.equal(
+        JSON.stringify(findingsOf(received)),
+        JSON.stringify(findingsOf(causeIn(write(cause, false)))),
+      );
+    });
+
   it('are replaced by the text if they are missing or invalid', () => {
     for (const body of [write(held, false), write(held, true).replace('"count":2', '"count":"2"')]) {
       const found = findingsOf(causeIn(body));
@@ -210,6 +229,6 @@ describe('findings in CrStates', () => {
     }
   });
 
-  it('are not sent to routers, or for a healthy cache', () =>
-    assert.doesNotMatch(write(held, false) + write(HEALTHY, true), /findings/));
+  it('are not sent to routers, or for a healthy or unpolled cache', () =>
+    assert.doesNotMatch(write(held, false) + write(HEALTHY, true) + write(NO_CAUSE, true), /findings/));
 });

@@ -1,6 +1,6 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import type { Stay } from '../api/shared-schemas.ts';
-import type { Cause } from '../health/cause.ts';
+import { type Cause, HEALTHY } from '../health/cause.ts';
 import { explain, type SentFindings } from '../health/explain.ts';
 import { findingsOf } from '../health/findings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
@@ -27,7 +27,6 @@ export interface CrStatesView {
   };
   /** Only peers get these. */
   readonly staysForPeers?: () => readonly Stay[];
-  readonly hasFindings?: boolean;
 }
 
 /** A string with one character for each UTF-8 byte. It is quick to encode, and its length is its size. */
@@ -44,14 +43,16 @@ const BATCH_SIZE = 256;
 /** Writes `/publish/CrStates`. It keeps the text of each entry, and rebuilds only those that have changed. */
 export class CrStatesWriter {
   readonly #view: CrStatesView;
+  readonly #hasFindings: boolean;
   readonly #texts: ByteString[] = [];
   // The values that each text was built from. Parallel arrays are twice as quick to compare as objects.
   readonly #names: string[] = [];
   readonly #verdicts: (Verdict | null)[] = [];
   readonly #timesMs: number[] = [];
 
-  constructor(view: CrStatesView) {
+  constructor(view: CrStatesView, hasFindings = false) {
     this.#view = view;
+    this.#hasFindings = hasFindings;
   }
 
   /** Returns the current document in a new buffer, so the previous one can still be sent. */
@@ -85,7 +86,9 @@ export class CrStatesWriter {
 
   #rebuild(index: number, cache: PublishedCache, hasSameHead: boolean): void {
     const text = this.#texts[index] ?? '';
-    const head = hasSameHead ? text.slice(0, text.lastIndexOf(TIME_KEY)) : headOf(cache, index, this.#view);
+    const head = hasSameHead
+      ? text.slice(0, text.lastIndexOf(TIME_KEY))
+      : headOf(cache, index, this.#hasFindings);
     // `join` returns a flat string, which is quicker to copy than the result of a template.
     this.#texts[index] = [head, TIME_KEY, rfc3339(cache.lastPollMs), '"}'].join('');
     this.#names[index] = cache.monitored.name;
@@ -95,22 +98,21 @@ export class CrStatesWriter {
 }
 
 /** Returns the part of an entry before its poll time. */
-function headOf({ monitored, verdict }: PublishedCache, index: number, view: CrStatesView): ByteString {
+function headOf({ monitored, verdict }: PublishedCache, index: number, hasFindings: boolean): ByteString {
   const { isAvailable, ipv4Available, ipv6Available, cause } = verdict ?? DOWN;
   const status = statusText(verdict);
   const key = `${index === 0 ? '' : ','}${htmlSafeString(monitored.name)}`;
   const flags = `"isAvailable":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
-  const findings = view.hasFindings ? findingsText(cause) : '';
+  const findings = hasFindings && cause !== HEALTHY && status !== '' ? findingsText(cause) : '';
   return byteString(`${key}:{${flags},"status":${htmlSafeString(status)},${findings}`);
 }
 
-/** Peers act only on overloads and holds. All other entries stay those of the Go monitor. */
+/** Sends only the facts that the text has too, so that current and older peers decide alike. */
 function findingsText(cause: Cause): string {
-  const { overload, overloadedOn, needs, hold } = findingsOf(cause);
-  if (overload === undefined && hold === undefined) return '';
+  const { hold, isTooSlow: _slow, isOnlySlow: _onlySlow, isDenied: _denied, ...facts } = findingsOf(cause);
   // The text has whole seconds, and peers that read it must end the hold at the same time.
   const rounded = hold && { ...hold, untilMs: Math.round(hold.untilMs / 1000) * 1000 };
-  const sent: SentFindings = { overload, overloadedOn, needs, hold: rounded, cause: explain(cause) };
+  const sent: SentFindings = { ...facts, hold: rounded, cause: explain(cause) };
   return `"findings":${JSON.stringify(sent)},`;
 }
 

@@ -1,4 +1,5 @@
 import type { MonitorName } from '../../../common/ids.ts';
+import { FINDINGS_HEADER } from '../../api/paths.ts';
 import { monitorBodies } from '../../poll/body-budget.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { FetchOutcome } from '../../poll/exchange.ts';
@@ -138,10 +139,10 @@ export class PeerConnection {
 
   /** @param idleIntervals the connection is reused if it was idle for at most this many intervals, or a minute */
   constructor(url: string, userAgent: string, options: PeerPollOptions, idleIntervals: number) {
-    const { intervalMs, timeoutMs, keepAlive, accept, maxBodyBytes } = options;
+    const { intervalMs, ...request } = options;
     const idleMs = Math.max(60_000, intervalMs * idleIntervals);
-    const budget = monitorBodies;
-    this.#options = { url, fqdn: '', accept, userAgent, timeoutMs, maxBodyBytes, keepAlive, idleMs, budget };
+    const headerLines = [`${FINDINGS_HEADER}: 1`];
+    this.#options = { ...request, url, fqdn: '', userAgent, headerLines, idleMs, budget: monitorBodies };
     this.#plain = new CacheConnection(this.#options);
   }
 

@@ -1,4 +1,4 @@
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import express, { type Request, type Response } from 'express';
 import { messageOf } from '../../../common/log.ts';
 import { Slicer } from '../../../common/slicer.ts';
@@ -41,6 +41,7 @@ export interface RouteRequest {
   /** The path segment after the route, percent-encoded. */
   readonly argument: string;
   readonly ignored?: readonly string[];
+  readonly headers?: IncomingHttpHeaders;
 }
 
 export interface DataOptions {
@@ -171,7 +172,7 @@ function dataHandler(route: Route, options: DataOptions): DataHandler {
       // `send` may have responded 304. If it responds later, only `reply` has the right status by now.
       count(response.statusCode === 304 ? 304 : reply.status, url, request);
     };
-    const make: MakeReply = () => replyOf(route, url, options);
+    const make: MakeReply = () => replyOf(route, url, request.headers, options);
     const reply =
       route.isUrgent === true
         ? make()
@@ -247,13 +248,18 @@ function gateClosedReasonFor(url: string, { gateClosedReason }: DataOptions): st
   return query.has('raw') || query.has('local') ? gateClosedReason('local') : closed;
 }
 
-function replyOf(route: Route, url: string, options: DataOptions): Reply | Promise<Reply> {
+function replyOf(
+  route: Route,
+  url: string,
+  headers: IncomingHttpHeaders,
+  options: DataOptions,
+): Reply | Promise<Reply> {
   const fail = (error: unknown): Reply => internalError(error, errorLogger(url, options));
   try {
     const ignored = route.parameters ? ignoredParameters(queryOf(url), route.parameters) : [];
     if (typeof ignored === 'string') return textError(400, ignored);
     const [, argument = ''] = pathOf(url).slice(route.path.length).split('/');
-    const reply = route.answer({ query: parseQuery(queryOf(url)), argument, ignored });
+    const reply = route.answer({ query: parseQuery(queryOf(url)), argument, ignored, headers });
     return reply instanceof Promise ? reply.catch(fail) : reply;
   } catch (error) {
     return fail(error);

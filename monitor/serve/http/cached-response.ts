@@ -33,6 +33,9 @@ const URGENT_SPACING_MS = 10;
 /** Compressing more than this on the main thread would delay polls. */
 const SYNC_GZIP_BYTES = 32_768;
 
+/** All bodies share it, so that two forms of one URL never have the same ETag. */
+let lastVersion = 0;
+
 const gzipAsync = promisify(gzip);
 
 /** A body that is built at most once for each change, and only if it is requested. */
@@ -43,7 +46,6 @@ export class CachedResponse {
   #urgent = -1;
   #revision = -1;
   #builtMs = 0;
-  #version = 0;
   #isBuilding = false;
 
   /** @param now a monotonic clock in ms */
@@ -72,7 +74,7 @@ export class CachedResponse {
     const built = this.#source.build();
     // Taken after the build, so that polls get time between two slow builds.
     this.#builtMs = this.#now();
-    const etag = `W/"${this.#source.boot}-${++this.#version}"`;
+    const etag = `W/"${this.#source.boot}-${++lastVersion}"`;
     if (built instanceof Promise) {
       void this.#waitFor(built);
       this.#prepared = pendingBody(built, etag);

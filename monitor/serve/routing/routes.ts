@@ -2,7 +2,7 @@ import os from 'node:os';
 import { type CacheName, cdnName, monitorName } from '../../../common/ids.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
-import { OBSERVATIONS_ROUTE, SECOND_OPINION_ROUTE } from '../../api/paths.ts';
+import { FINDINGS_HEADER, OBSERVATIONS_ROUTE, SECOND_OPINION_ROUTE } from '../../api/paths.ts';
 import { queueReport } from '../../fleet/peering/report-queue.ts';
 import type { ReportRequest } from '../../fleet/reports/report-format.ts';
 import type { CacheState } from '../../health/cache-state.ts';
@@ -29,7 +29,6 @@ import {
 } from '../http/cached-response.ts';
 import { encodeInSlices } from '../http/pieces.ts';
 import { json, type Reply, unavailable } from '../http/reply.ts';
-import type { Query } from '../http/url.ts';
 import { versionText } from '../identity.ts';
 import { monitorGroups, withContacts } from '../monitor-groups.ts';
 import { peerStates } from '../peer-states.ts';
@@ -56,8 +55,8 @@ export function createRoutes(served: Served): readonly Route[] {
     return new CachedResponse({ urgent, revision, build, settleMs, boot });
   };
   const values = sharedValues(served);
-  const crStatesBody = (view: CrStatesView): CachedResponse => {
-    const writer = new CrStatesWriter(view);
+  const crStatesBody = (view: CrStatesView, hasFindings = false): CachedResponse => {
+    const writer = new CrStatesWriter(view, hasFindings);
     return stateBody(() => writer.write());
   };
   // Traffic Router cannot use the CrConfig of a CDN file, so no client lags behind its names.
@@ -65,8 +64,7 @@ export function createRoutes(served: Served): readonly Route[] {
     served.snapshot()?.monitoring.isFromFile ? [] : served.snapshots.moves.newNames,
   );
   const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
-  const crStates = (query: Query): ResponseBody =>
-    (query.has('raw') ? raw : query.has('local') && served.groups !== null ? local : all).current();
+  const rawWithFindings = crStatesBody(views.raw, true);
   const statusesBody = stateBody(
     () =>
       encodeInSlices(
@@ -126,11 +124,12 @@ export function createRoutes(served: Served): readonly Route[] {
     {
       path: '/publish/CrStates',
       isUrgent: true,
-      answer: ({ query }) => {
+      answer: ({ query, headers = {} }) => {
         // This monitor's own verdicts need no quorum.
-        if (query.has('raw')) return json(crStates(query));
+        if (query.has('raw')) return json((FINDINGS_HEADER in headers ? rawWithFindings : raw).current());
         const problem = query.has('local') ? peering.quorumProblem() : noVerdictsReason(served);
-        return problem === null ? json(crStates(query)) : unavailable(problem);
+        const body = query.has('local') && served.groups !== null ? local : all;
+        return problem === null ? json(body.current()) : unavailable(problem);
       },
     },
     { path: '/publish/CrConfig', isUrgent: true, answer: () => crConfig(served, documents) },
