@@ -1,5 +1,6 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
 import type { Family } from '../common/snapshot/polling-protocols.ts';
+import { warningText } from '../common/snapshot/warning.ts';
 import { systemTimers } from '../common/time.ts';
 import { shortHostname } from './config/settings.ts';
 import type { MonitorContext, MonitorParts, OwnReport } from './fleet/context.ts';
@@ -134,7 +135,7 @@ export class Monitoring implements MonitorParts {
   applyLatest(): void {
     const plan = this.#isStopped ? null : this.#plan();
     if (plan === null) return;
-    const warnings = [...plan.warnings, ...this.#apply(plan)];
+    const warnings = [...plan.warnings, ...this.#apply(plan)].map(warningText);
     scheduleGc();
     const log = this.#context.logs.for('config');
     // A warning is logged when it appears, not with every snapshot that still has the problem.

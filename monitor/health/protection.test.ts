@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Fields } from '../../common/json/fields.ts';
 import { decodeProfile } from '../../common/snapshot/decode-servers.ts';
+import { warningText } from '../../common/snapshot/warning.ts';
 import { monitoringConfig } from '../testing/configs.ts';
 import { ErrorWindow, responseCounts } from './error-window.ts';
 import { errorsText, holdText } from './hold.ts';
@@ -13,7 +14,7 @@ function read(parameters: object, ofMonitors = {}) {
   const profile = decodeProfile(new Fields({ name: 'EDGE1', parameters }, 'profiles[0]'));
   const config = monitoringConfig({ profiles: [profile], parameters: ofMonitors });
   const [edge, mid] = [true, false].map((isEdge) => protectionOf(profile, config, isEdge));
-  return { edge, mid, warnings: protectionWarnings(config) };
+  return { edge, mid, warnings: protectionWarnings(config).map(warningText) };
 }
 
 describe('the parameters of the protections', () => {

@@ -1,6 +1,7 @@
 /** Reads the parameters of docs/protection.md. */
 import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
 import { PROTECTION_RANGES, type ProtectionParameter } from '../../common/snapshot/parameters.ts';
+import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 
 /** How a cache is protected from its health checks. A value of 0 turns its rule off. */
 export interface Protection {
@@ -36,7 +37,7 @@ const PARAMETERS: readonly (readonly [ProtectionParameter, keyof Protection])[] 
 interface ProfileProtection {
   readonly edge: Protection | undefined;
   readonly other: Protection | undefined;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Warning[];
 }
 
 /** Thousands of caches share a profile, so they share these objects. */
@@ -54,8 +55,8 @@ export const protectionValues = (protection: Protection): (readonly [ProtectionP
   PARAMETERS.map(([name, key]) => [name, protection[key] === NO_PROTECTION[key] ? null : protection[key]]);
 
 /** Returns a warning for each value that is ignored. */
-export function protectionWarnings(config: MonitoringConfig): readonly string[] {
-  const warnings: string[] = [];
+export function protectionWarnings(config: MonitoringConfig): readonly Warning[] {
+  const warnings: Warning[] = [];
   readCdnMinimum(config, (warning) => warnings.push(warning));
   return [...warnings, ...[...config.profiles.values()].flatMap((one) => readProfile(one, config).warnings)];
 }
@@ -64,10 +65,10 @@ function readProfile(profile: Profile, config: MonitoringConfig): ProfileProtect
   const cdnMinPercent = readCdnMinimum(config, () => {});
   let found = known.get(profile);
   if (found !== undefined && (found.edge?.cdnMinPercent ?? 0) === cdnMinPercent) return found;
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   const own = { ...NO_PROTECTION };
   for (const [name, key] of PARAMETERS) {
-    const warn = (warning: string): void => void warnings.push(`profile "${profile.name}": ${warning}`);
+    const warn = (warning: string): void => void warnings.push(inProfile(profile.name, warning));
     own[key] = readNumber(name, profile.protection?.[name], warn);
   }
   const isOn = PARAMETERS.some(([, key]) => own[key] !== NO_PROTECTION[key]);

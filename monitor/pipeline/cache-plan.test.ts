@@ -3,12 +3,15 @@ import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
 import { decodeCrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
+import { warningText } from '../../common/snapshot/warning.ts';
 import { networkInterface, profileOf, serverOf, serviceIds } from '../health/testing/builders.ts';
 import { monitoringOf, snapshotOf } from '../health/testing/monitoring.ts';
 import { planHealth } from './cache-plan.ts';
 
 const warningsOf = (monitoring: MonitoringConfig): readonly string[] =>
-  planHealth(snapshotOf(monitoring), { cachePollingProtocol: 'both', statPolling: false }).warnings;
+  planHealth(snapshotOf(monitoring), { cachePollingProtocol: 'both', statPolling: false }).warnings.map(
+    warningText,
+  );
 
 describe('the health config', () => {
   it('has every cache with its delivery services, polled or not', () => {
@@ -86,7 +89,7 @@ describe('a warning', () => {
     const profiles = [profileOf({ thresholds: ['isHealthy', 'proxy.node.uptime'].map(threshold) })];
     const settings = { cachePollingProtocol: 'both', statPolling: true } as const;
     const { warnings, health } = planHealth(snapshotOf(monitoringOf({ profiles })), settings);
-    assert.deepEqual(warnings, [
+    assert.deepEqual(warnings.map(warningText), [
       'profile "EDGE1": health.threshold.isHealthy is not checked: this statistic is not a number',
     ]);
     assert.equal(health.gatedBy, 'stat');

@@ -9,6 +9,7 @@ import {
   type PollingProtocol,
 } from '../../common/snapshot/polling-protocols.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
+import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { deliveryServicesByCache } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
@@ -43,7 +44,7 @@ export interface HealthPlan {
   readonly health: HealthConfig;
   readonly targets: readonly PollTarget[];
   /** Settings in Traffic Ops that cannot work as they are written. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Warning[];
 }
 
 /** Returns the caches of a snapshot, with their thresholds and polls. */
@@ -80,22 +81,25 @@ export function planHealth(
   };
 }
 
-function uncheckedThresholds({ profiles }: Snapshot['monitoring'], statPolling: boolean): string[] {
-  const warnings: string[] = [];
+function uncheckedThresholds({ profiles }: Snapshot['monitoring'], statPolling: boolean): Warning[] {
+  const warnings: Warning[] = [];
   for (const { name, thresholds } of profiles.values()) {
     for (const threshold of thresholds) {
       const { stat } = threshold;
       if (isComputedStat(stat) && stat.startsWith('system.')) {
         const effect = violation(threshold, 0) === null ? 'has no effect' : 'takes every cache down';
         warnings.push(
-          `profile "${name}": health.threshold.${stat} ${effect}: this statistic is always 0; remove the parameter`,
+          inProfile(
+            name,
+            `health.threshold.${stat} ${effect}: this statistic is always 0; remove the parameter`,
+          ),
         );
       }
       if (isComputedStat(stat) || (statPolling && !isTextualStat(stat))) continue;
       const why = isTextualStat(stat)
         ? 'this statistic is not a number'
         : 'it is a statistic of the payload, and stat_polling is false';
-      warnings.push(`profile "${name}": health.threshold.${stat} is not checked: ${why}`);
+      warnings.push(inProfile(name, `health.threshold.${stat} is not checked: ${why}`));
     }
   }
   return warnings;
@@ -124,27 +128,27 @@ function uncountedErrors(
   { profiles }: Snapshot['monitoring'],
   monitoredCaches: readonly MonitoredCache[],
   statPolling: boolean,
-): readonly string[] {
+): readonly Warning[] {
   const limited = monitoredCaches.filter(({ protection }) => (protection?.maxErrorPercent ?? 0) > 0);
   return [...new Set(limited.map(({ server }) => server.profile))].flatMap((name) => {
     const why = whyErrorsAreUncounted(profiles.get(name)?.pollingFormat ?? '', statPolling);
-    return why === null ? [] : [`profile "${name}": health.errors.max.percent is not checked: ${why}`];
+    return why === null ? [] : [inProfile(name, `health.errors.max.percent is not checked: ${why}`)];
   });
 }
 
 function uncheckedServices(
   { profiles }: Snapshot['monitoring'],
   monitoredCaches: readonly MonitoredCache[],
-): readonly string[] {
+): readonly Warning[] {
   const used = new Set(monitoredCaches.map(({ server }) => server.profile));
   return [...profiles.values()]
     .filter(
       ({ name, pollingFormat, service }) => used.has(name) && pollingFormat === 'prometheus' && !service,
     )
-    .map(
-      ({ name }) =>
-        `profile "${name}" has the format prometheus and no health.service.url: node_exporter answers even if the cache is dead, so a dead cache stays available; set the parameter to a URL that the cache serves`,
-    );
+    .map(({ name }) => ({
+      profile: name,
+      text: ' has the format prometheus and no health.service.url: node_exporter answers even if the cache is dead, so a dead cache stays available; set the parameter to a URL that the cache serves',
+    }));
 }
 
 /** Returns the caches that have a bandwidth threshold but no monitored interface. */

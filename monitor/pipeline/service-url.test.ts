@@ -4,6 +4,7 @@ import { Fields } from '../../common/json/fields.ts';
 import { pollingProblem } from '../../common/snapshot/cache-probes.ts';
 import { decodeProfile } from '../../common/snapshot/decode-servers.ts';
 import type { Profile } from '../../common/snapshot/monitoring.ts';
+import { warningText } from '../../common/snapshot/warning.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ExtraPolls } from '../fleet/extra-polls.ts';
 import type { ExtraPollResult } from '../fleet/verdicts/messages.ts';
@@ -128,7 +129,9 @@ describe('health.service.url', () => {
 
   it('is missed only by the format prometheus', () => {
     const warningsOf = (parameters: Readonly<Record<string, unknown>>) =>
-      planHealth(snapshotWith(parameters), { cachePollingProtocol: 'both', statPolling: false }).warnings;
+      planHealth(snapshotWith(parameters), { cachePollingProtocol: 'both', statPolling: false }).warnings.map(
+        warningText,
+      );
     const format = { 'health.polling.format': 'prometheus' };
     assert.match(
       warningsOf(format).join(),

@@ -8,6 +8,7 @@ import {
   SITE_PREFIX,
   THRESHOLD_PREFIX,
 } from '../../common/snapshot/parameters.ts';
+import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import { closestName } from '../../common/spelling.ts';
 import { withoutCredentialsInText } from '../../common/url-credentials.ts';
 import { COMPUTED_STATS, isComputedStat, isTextualStat } from '../health/thresholds.ts';
@@ -39,8 +40,8 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'health_threshold',
 ]);
 
-/** Returns a warning for each finding. Those about a profile start with its name. */
-export function parameterWarnings(monitoring: MonitoringConfig): readonly string[] {
+/** Returns a warning for each finding. It hides passwords, because a name may have been pasted with its value. */
+export function parameterWarnings(monitoring: MonitoringConfig): readonly Warning[] {
   const ofMonitors = Array.from(monitoring.parameters, ([name, value]) => {
     const isSwitch = name.endsWith('.keepalive') && MONITORS.names.includes(name);
     return isSwitch && typeof value !== 'string' && !value
@@ -56,13 +57,14 @@ export function parameterWarnings(monitoring: MonitoringConfig): readonly string
         : null,
     ]
       .filter((problem) => problem !== null)
-      .map((problem) => `profile "${name}": ${problem}`),
+      .map((problem) => inProfile(name, withoutCredentialsInText(problem))),
   );
-  // A name may have been pasted together with its value.
   return [
-    ...ofMonitors.filter((problem) => problem !== null).map((problem) => `the monitors' profile: ${problem}`),
+    ...ofMonitors
+      .filter((problem) => problem !== null)
+      .map((problem) => `the monitors' profile: ${withoutCredentialsInText(problem)}`),
     ...ofCaches,
-  ].map(withoutCredentialsInText);
+  ];
 }
 
 /** Only the parameters of distributed mode are case-insensitive. */

@@ -3,6 +3,7 @@ import type { CacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
+import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import type { PollTarget, Probe } from '../poll/poll-targets.ts';
 
 interface Request {
@@ -12,29 +13,32 @@ interface Request {
   readonly hasPlaceholder: boolean;
 }
 
+type Finding = Request & { readonly profile: Profile; readonly names: Set<CacheName> };
+
 /** Returns one warning for each parameter and cause, however many caches it affects. */
 export function sharedUrlWarnings(
   { caches, profiles }: MonitoringConfig,
   targets: readonly PollTarget[],
-): readonly string[] {
+): readonly Warning[] {
   const firstCaches = new Map<string, CacheName>();
-  const findings = new Map<string, Set<CacheName>>();
+  const findings = new Map<string, Finding>();
   for (const { cache, fqdn, probes } of targets) {
     const server = caches.get(cache);
     const profile = server && profiles.get(server.profile);
     if (profile === undefined) continue;
     for (const request of probes.flatMap((probe) => requestsOf(probe, profile, fqdn))) {
       const first = getOrCreate(firstCaches, `${request.parameter} ${request.destination}`, () => cache);
-      if (first !== cache)
-        getOrCreate(findings, findingOf(request, profile), () => new Set<CacheName>())
-          .add(first)
-          .add(cache);
+      if (first === cache) continue;
+      const key = request.hasPlaceholder ? request.parameter : `${request.parameter} ${profile.name}`;
+      const { names } = getOrCreate(
+        findings,
+        key,
+        (): Finding => ({ ...request, profile, names: new Set() }),
+      );
+      names.add(first).add(cache);
     }
   }
-  return Array.from(
-    findings,
-    ([finding, names]) => `${finding}; this applies to ${counted([...names].sort())}`,
-  );
+  return Array.from(findings.values(), warningOf);
 }
 
 function requestsOf(probe: Probe, profile: Profile, fqdn: string): readonly Request[] {
@@ -55,9 +59,13 @@ function requestOf(parameter: Request['parameter'], template: string, url: strin
   return { parameter, hasPlaceholder, destination: hasPlaceholder ? `${url} ${host}` : url };
 }
 
-function findingOf({ parameter, hasPlaceholder }: Request, { name }: Profile): string {
+function warningOf({ parameter, hasPlaceholder, profile, names }: Finding): Warning {
+  const scope = `this applies to ${counted([...names].sort())}`;
   const effect = 'one server answers for all, and a dead or overloaded one stays available';
   return hasPlaceholder
-    ? `\${hostname} in ${parameter} gives several caches the same address and port: ${effect}; correct their addresses or ports`
-    : `profile "${name}": ${parameter} is the same for several caches: ${effect}; write \${hostname} as its host`;
+    ? `\${hostname} in ${parameter} gives several caches the same address and port: ${effect}; correct their addresses or ports; ${scope}`
+    : inProfile(
+        profile.name,
+        `${parameter} is the same for several caches: ${effect}; write \${hostname} as its host; ${scope}`,
+      );
 }

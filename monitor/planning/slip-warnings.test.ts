@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { cdnName, monitorName } from '../../common/ids.ts';
 import { listedSites } from '../../common/sites/listed-sites.ts';
 import { decodeMonitoring } from '../../common/snapshot/decode-monitoring.ts';
+import { warningText } from '../../common/snapshot/warning.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
 import { computeAssignment } from '../fleet/assignment/from-snapshot.ts';
 import { slipWarnings } from './slip-warnings.ts';
@@ -48,7 +49,7 @@ describe('a likely slip', () => {
     it(`is ${warning === null ? 'not ' : ''}${name} = ${value}`, () => {
       const found = slipWarnings(
         configWith({ profiles: [{ name: 'EDGE1', parameters: { [name]: value } }] }),
-      );
+      ).map(warningText);
       assert.equal(found.length, warning === null ? 0 : 1, found.join());
       if (warning !== null)
         assert.match(found[0] ?? '', new RegExp(`^profile "EDGE1": ${name} .*${warning.source}`));

@@ -3,10 +3,11 @@
 import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
 import type { MonitorParameter } from '../../common/snapshot/parameters.ts';
+import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import { protectionOf } from '../health/protection.ts';
 
-/** Returns a warning for each slip. Those about a profile start with its name. */
-export function slipWarnings(config: MonitoringConfig): readonly string[] {
+/** Returns a warning for each slip. */
+export function slipWarnings(config: MonitoringConfig): readonly Warning[] {
   const cdnMinimum = Number(config.parameters.get('health.min.available.percent'));
   const ofMonitors = [
     ...INTERVALS.map((name) => inSeconds(name, Number(config.parameters.get(name)), MAX_SECONDS)),
@@ -14,7 +15,7 @@ export function slipWarnings(config: MonitoringConfig): readonly string[] {
   ];
   const ofCaches = [...config.profiles.values()].flatMap((profile) =>
     [...placeholderSlips(profile), ...unitSlips(profile, config)].flatMap((slip) =>
-      slip === null ? [] : `profile "${profile.name}": ${slip}`,
+      slip === null ? [] : inProfile(profile.name, slip),
     ),
   );
   return [

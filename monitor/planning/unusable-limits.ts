@@ -2,22 +2,23 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile, Threshold } from '../../common/snapshot/monitoring.ts';
+import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { hasFixedValues } from '../parse/formats.ts';
 import { timeoutOf } from '../poll/poll-targets.ts';
 
-/** Returns a warning for each finding. Those about a profile start with its name. */
+/** Returns a warning for each finding. */
 export function unusableLimitWarnings(
   config: MonitoringConfig,
   caches: readonly MonitoredCache[],
-): readonly string[] {
+): readonly Warning[] {
   const byProfile = Map.groupBy(caches, ({ server }) => server.profile);
   const ofProfiles = [...config.profiles.values()].flatMap((profile) =>
     [
       typeProblem(profile),
       ...profile.thresholds.map((threshold) => thresholdProblem(threshold, profile)),
       interfaceProblem(profile, byProfile.get(profile.name) ?? []),
-    ].flatMap((problem) => (problem === null ? [] : `profile "${profile.name}": ${problem}`)),
+    ].flatMap((problem) => (problem === null ? [] : inProfile(profile.name, problem))),
   );
   return [...ofProfiles, ...deliveryServiceWarnings(config, caches)];
 }

@@ -5,6 +5,7 @@ import { cacheUrl, healthTemplate } from '../../common/snapshot/health-url.ts';
 import type { CacheServer, Profile } from '../../common/snapshot/monitoring.ts';
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
+import { warningText } from '../../common/snapshot/warning.ts';
 import { cacheServer, monitoringConfig, networkInterface, profile } from '../testing/configs.ts';
 import { type PollTarget, planTargets, sameTarget, statUrl } from './poll-targets.ts';
 
@@ -115,7 +116,7 @@ describe('how a cache is polled', () => {
     const { target, warnings } = planOf({ profile: { pollingType: 'carrier-pigeon' } });
     assert.equal(target?.probes[0]?.kind, 'http');
     assert.equal(warnings.length, 1);
-    assert.match(warnings[0] ?? '', /"EDGE1".*"carrier-pigeon"/);
+    assert.match(warningText(warnings[0] ?? ''), /"EDGE1".*"carrier-pigeon"/);
   });
 
   it('without a warning for the known types', () => {

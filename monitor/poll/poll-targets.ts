@@ -8,6 +8,7 @@ import {
   type ServerStatus,
 } from '../../common/snapshot/monitoring.ts';
 import type { PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
+import type { Warning } from '../../common/snapshot/warning.ts';
 import { POLLING_FORMATS } from '../../common/traffic-ops/cache-probes.ts';
 
 export type { Probe } from '../../common/snapshot/cache-probes.ts';
@@ -33,7 +34,7 @@ export interface TargetPlan {
   /** Caches that should be polled but cannot be, each with the reason. */
   readonly unpollable: ReadonlyMap<CacheName, string>;
   /** Config problems that do not stop the polls. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Warning[];
 }
 
 const DEFAULT_TIMEOUT_MS = 2000;
@@ -110,26 +111,31 @@ export function timeoutOf({ connectionTimeoutMs }: Profile): number {
   return whole > 0 ? Math.min(whole, MAX_TIMEOUT_MS) : DEFAULT_TIMEOUT_MS;
 }
 
-function profileWarnings(profile: Profile): string[] {
-  const warnings: string[] = [];
+function profileWarnings(profile: Profile): Warning[] {
+  const warnings: Warning[] = [];
   if (!['', 'http', 'noop'].includes(profile.pollingType.toLowerCase()))
     warnings.push(unknownTypeWarning(profile));
   if (!POLLING_FORMATS.has(profile.pollingFormat)) warnings.push(unknownFormatWarning(profile));
   const used = timeoutOf(profile);
   const given = profile.connectionTimeoutMs;
   if (given !== 0 && Math.trunc(given) !== used) {
-    warnings.push(
-      `profile "${profile.name}" has a health.connection.timeout of ${given} ms: ${used} ms is used; correct the parameter in Traffic Ops`,
-    );
+    warnings.push({
+      profile: profile.name,
+      text: ` has a health.connection.timeout of ${given} ms: ${used} ms is used; correct the parameter in Traffic Ops`,
+    });
   }
   return warnings;
 }
 
-const unknownFormatWarning = ({ name, pollingFormat }: Profile): string =>
-  `profile "${name}" has the unknown health.polling.format "${pollingFormat}": its caches are unavailable; set it in Traffic Ops to one of ${[...POLLING_FORMATS].filter(Boolean).join(', ')}`;
+const unknownFormatWarning = ({ name, pollingFormat }: Profile): Warning => ({
+  profile: name,
+  text: ` has the unknown health.polling.format "${pollingFormat}": its caches are unavailable; set it in Traffic Ops to one of ${[...POLLING_FORMATS].filter(Boolean).join(', ')}`,
+});
 
-const unknownTypeWarning = ({ name, pollingType }: Profile): string =>
-  `profile "${name}" has the unknown health.polling.type "${pollingType}": its caches are polled by http; correct the parameter in Traffic Ops`;
+const unknownTypeWarning = ({ name, pollingType }: Profile): Warning => ({
+  profile: name,
+  text: ` has the unknown health.polling.type "${pollingType}": its caches are polled by http; correct the parameter in Traffic Ops`,
+});
 
 /** Returns the same target with the URLs for stat polls. */
 export const statTarget = (target: PollTarget): PollTarget => ({

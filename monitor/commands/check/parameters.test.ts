@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { profileName } from '../../../common/ids.ts';
 import { CACHE_PARAMETERS, MONITOR_PARAMETERS } from '../../../common/snapshot/parameters.ts';
 import { parseThreshold } from '../../../common/snapshot/thresholds.ts';
+import { inProfile, warningText } from '../../../common/snapshot/warning.ts';
 import { planHealth } from '../../pipeline/cache-plan.ts';
 import { parameterWarnings } from '../../planning/parameter-warnings.ts';
 import {
@@ -19,7 +21,9 @@ const warningsOf = (parts: ConfigParts): string =>
   [
     ...parameterWarnings(monitoringConfig(parts)),
     ...planHealth(snapshotOf(parts), { cachePollingProtocol: 'both', statPolling: true }).warnings,
-  ].join('\n');
+  ]
+    .map(warningText)
+    .join('\n');
 const ofNames = (...parameterNames: string[]): string =>
   warningsOf({ profiles: [profile({ parameterNames })] });
 
@@ -70,10 +74,10 @@ describe('parameters without effect', () => {
 
   test('get one line for all profiles, without control characters', () => {
     const lines: string[] = [];
-    const messages = ['a', 'b', 'c'].map((name) => `profile "${name}": x\u001b is unknown`);
+    const messages = ['a', 'b', '19" rack'].map((name) => inProfile(profileName(name), 'x\u001b is unknown'));
     new Report((line) => lines.push(line)).warnByProfile([...messages, 'other']);
     assert.deepEqual(lines, [
-      'warning: profile "a": x\\u001b is unknown; the same applies to 2 profiles ("b", "c")',
+      'warning: profile "a": x\\u001b is unknown; the same applies to 2 profiles ("b", "19" rack")',
       'warning: other',
     ]);
   });

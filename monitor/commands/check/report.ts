@@ -1,5 +1,6 @@
 import { type Log, oneLine } from '../../../common/log.ts';
 import { counted, plural } from '../../../common/message-text.ts';
+import { type Warning, warningText } from '../../../common/snapshot/warning.ts';
 
 /** The exit code for each kind of failure; see docs/check.md. Code 1 is left for bugs. */
 export const EXIT_CODES = { files: 2, unreachable: 3, login: 4, snapshot: 5, caches: 6 } as const;
@@ -49,15 +50,13 @@ export class Report {
   }
 
   /** Prints one line for warnings that differ only in their profile, because a CDN may have hundreds. */
-  warnByProfile(messages: readonly string[]): void {
-    const parsed = messages.map((message) => {
-      const [, profile = '', rest = message] = /^profile ("[^"]*")(.*)$/s.exec(message) ?? [];
-      return { message, profile, rest };
-    });
-    for (const [rest, same] of Map.groupBy(parsed, (one) => one.rest)) {
-      const [first = '', ...others] = new Set(same.map(({ profile }) => profile));
+  warnByProfile(warnings: readonly Warning[]): void {
+    for (const same of Map.groupBy(warnings, (one) => (typeof one === 'string' ? one : one.text)).values()) {
+      const [, ...others] = new Set(
+        same.flatMap((one) => (typeof one === 'string' ? [] : `"${one.profile}"`)),
+      );
       const also = others.length === 0 ? '' : `; the same applies to ${counted(others, 'profile')}`;
-      this.warn(first === '' ? rest : `profile ${first}${rest}${also}`);
+      this.warn(warningText(same[0] ?? '') + also);
     }
   }
 

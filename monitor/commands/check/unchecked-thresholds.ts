@@ -2,6 +2,7 @@ import type { CacheName, ProfileName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import { counted } from '../../../common/message-text.ts';
 import { THRESHOLD_PREFIX } from '../../../common/snapshot/parameters.ts';
+import { inProfile, type Warning } from '../../../common/snapshot/warning.ts';
 import { closestName } from '../../../common/spelling.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { checkedStat, rawStat, whyUnchecked } from '../../health/thresholds.ts';
@@ -40,12 +41,12 @@ export class UncheckedThresholds {
     }
   }
 
-  get warnings(): readonly string[] {
+  get warnings(): readonly Warning[] {
     return [...this.#profiles].flatMap(([profile, usages]) =>
       [...usages].flatMap(([stat, { checked, unchecked, reason }]) => {
         if (reason === null) return [];
         const effect = checked === 0 ? 'has no effect' : `has no effect on ${counted(unchecked.toSorted())}`;
-        return [`profile "${profile}": ${THRESHOLD_PREFIX}${stat} ${effect}: ${reason}`];
+        return [inProfile(profile, `${THRESHOLD_PREFIX}${stat} ${effect}: ${reason}`)];
       }),
     );
   }

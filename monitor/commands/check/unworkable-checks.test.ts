@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { deliveryServiceId, monitorName, profileName } from '../../../common/ids.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
+import { warningText } from '../../../common/snapshot/warning.ts';
 import { planMonitoring } from '../../planning/plan.ts';
 import { cacheServer, profile, settings, snapshotOf } from '../../testing/configs.ts';
 import { MonitorFolder } from '../../testing/monitor-child.ts';
@@ -96,7 +97,9 @@ describe('the warnings for the log', () => {
     planMonitoring({
       ...{ snapshot, crConfigServices: null, assignment: null, hostFamilies: new Set() },
       ...{ settings: settings().monitor, self: monitorName('tm-1') },
-    }).warnings.join('\n');
+    })
+      .warnings.map(warningText)
+      .join('\n');
 
   it('name a threshold in the wrong profile', () => {
     const snapshot = snapshotOf({ parameters: { 'health.threshold.loadavg': 25 } });

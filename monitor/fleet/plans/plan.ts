@@ -1,4 +1,5 @@
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
+import type { Warning } from '../../../common/snapshot/warning.ts';
 import type { CachePlan } from '../../pipeline/cache-plan.ts';
 import type { PollTarget } from '../../poll/poll-targets.ts';
 import type { PeeringConfig } from '../peering/peering.ts';
@@ -15,5 +16,5 @@ export interface Plan {
   /** The groups, or null in legacy mode. */
   readonly groups: (GroupPlan & { readonly verdicts: VerdictsPlan }) | null;
   /** Problems in Traffic Ops, the settings or the assignment that an administrator should correct. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Warning[];
 }
