@@ -67,20 +67,22 @@ async function runBeside(t: TestContext, commit: string): Promise<void> {
     }
   };
   const { name, cachegroup } = samples[0] ?? assert.fail();
-  const untilPolledBy = (...expected: string[]): Promise<unknown> =>
-    until(`${expected} to poll ${name}`, async () => {
+  const untilPolledBy = (...choices: string[]): Promise<unknown> =>
+    until(`${choices.join(' or ')} to poll ${name}`, async () => {
       const views = await Promise.all(fleet.monitors.map(({ folder }) => folder.get('/api/monitor-groups')));
       const pollers = fleet.monitors.filter((_, at) => JSON.parse(views[at]?.text ?? '').caches[name].direct);
-      return [...new Set(pollers.map(({ group }) => group))].join() === expected.join();
+      return choices.includes([...new Set(pollers.map(({ group }) => group))].join());
     });
 
   await t.test('while caches fail and recover', failEach);
 
   // The first release takes a cache down when its owner cannot reach it.
   if (commit !== 'b073774') {
-    await t.test('while a current group takes over after a lost path, and hands back', async () => {
+    await t.test('while another group takes over after a lost path, and hands back', async () => {
       network.set(cachegroup, 'reset');
-      await untilPolledBy('emea', 'amer');
+      // From 352a3896 on, the old group can take over too, and the one with the faster probes wins.
+      const canOldTakeOver = releases.indexOf(commit) >= releases.indexOf('352a3896');
+      await untilPolledBy('emea,amer', ...(canOldTakeOver ? ['emea,apac'] : []));
       await verdicts.change(name, { loadAverage: 60 }, false);
       await verdicts.change(name, { loadAverage: 0.2 }, true);
       network.set(cachegroup, null);
