@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
+import { warningText } from '../../../common/snapshot/warning.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
 import type { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
 import { monitoredCache } from '../../health/testing/builders.ts';
@@ -35,7 +36,7 @@ test('a threshold on a metric with several series is told how to select one', ()
   const cache = monitoredCache({ rawThresholds: [{ stat: 'free', comparator: '>', value: 1 }] });
   thresholds.addStatistics(cache, new Map(Object.entries({ 'free{disk="a"}': 1, 'free{disk="b"}': 2 })));
   assert.match(
-    thresholds.warnings.join(),
+    thresholds.warnings.map(warningText).join(),
     /selects no single series of 2; name one, such as free\{disk="a"\}$/,
   );
 });
