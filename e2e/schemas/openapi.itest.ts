@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { cachegroupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { OpenApiDocument } from '../../monitor/api/document.ts';
+import { FINDINGS_HEADER } from '../../monitor/api/paths.ts';
 import { reportPath } from '../../monitor/fleet/reports/report-format.ts';
 import type { ObservedCache } from '../../monitor/fleet/verdicts/address.ts';
 import { Layout } from '../../monitor/fleet/verdicts/layout.ts';
@@ -153,7 +154,7 @@ test('every response matches the OpenAPI description, and they confirm all of it
   const isOnSitePort = (url: string): boolean => checker.operationOf(url)['x-site-port'] === true;
 
   const check = async (port: Port, url: string): Promise<void> => {
-    const response = await get(port, url);
+    const response = await get(port, url, { [FINDINGS_HEADER]: '1' });
     checker.check(url, response);
     if (response.etag === undefined) return;
     assert.ok(checker.operationOf(url).responses[304], `${url} has an ETag`);
