@@ -26,8 +26,18 @@ export interface ReceivedVerdict {
   readonly errorShare?: number | undefined;
   /** The families over which no monitor has a result yet. */
   readonly awaited?: readonly Family[] | undefined;
+  /** Set if several caches get this verdict. Its times then apply to all that have ever got the same object. */
+  readonly sharedTimes?: SharedTimes;
   /** Set if it also becomes the local verdict, because a path is lost, or the own polls fail or measure too little. */
   readonly replacesOwn?: { readonly family: Family; readonly upFrom: CacheState['upFrom'] } | undefined;
+}
+
+/** Only `CacheStates` writes it. */
+export interface SharedTimes {
+  readonly kind: 'received';
+  from: string | null;
+  receivedMs: number;
+  lastPollMs: number | null;
 }
 
 /** Whose job it is to poll a cache. */

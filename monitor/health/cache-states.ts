@@ -285,7 +285,8 @@ export class CacheStates {
   }
 
   /** One response reports thousands of caches, which share one source object to save memory. */
-  #receivedSource({ from, receivedMs }: ReceivedVerdict): VerdictSource {
+  #receivedSource({ from, receivedMs, lastPollMs, sharedTimes }: ReceivedVerdict): VerdictSource {
+    if (sharedTimes !== undefined) return Object.assign(sharedTimes, { from, receivedMs, lastPollMs });
     const last = this.#lastReceived;
     if (last?.from === from && last.receivedMs === receivedMs) return last;
     this.#lastReceived = { kind: 'received', from, receivedMs };

@@ -4,7 +4,7 @@ import {
   POLLING_PROTOCOLS,
   type PollingProtocol,
 } from '../../common/snapshot/polling-protocols.ts';
-import type { Ownership, PollEffect, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
+import type { Ownership, PollEffect, PollingRules, ReceivedVerdict, SharedTimes } from './cache-inputs.ts';
 import {
   type CacheState,
   hasOwnVerdict,
@@ -59,7 +59,6 @@ export class TrackedCache implements CacheState {
   firstHand: Verdict | null = null;
   decided: Verdict | null = null;
   source: VerdictSource | null = null;
-  lastPollMs: number | null = null;
   upFrom = NO_LOST_PATH;
   decisiveMs = -Infinity;
   unproven = NO_FAMILIES;
@@ -76,6 +75,7 @@ export class TrackedCache implements CacheState {
   /** Null unless a protected cache is polled here or held. */
   #damping: Damping | null = null;
   #reportedErrorShare: number | null = null;
+  #lastPollMs: number | null | SharedTimes = null;
 
   constructor(monitored: MonitoredCache) {
     this.monitored = monitored;
@@ -102,7 +102,7 @@ export class TrackedCache implements CacheState {
     const problem = this.phase === 'unpollable' ? ownership.problem : null;
     if (this.phase === 'online' || problem !== null) {
       this.source = FROM_CONFIG;
-      this.lastPollMs = null;
+      this.#lastPollMs = null;
     }
     if (this.phase === 'online') this.#setVerdict(onlineVerdict(monitored));
     else if (problem !== null) return this.#takeDown({ kind: 'error', reason: problem }, protocol, nowMs);
@@ -122,6 +122,11 @@ export class TrackedCache implements CacheState {
     this.upFrom = NO_LOST_PATH;
     this.#familyLoss = null;
     this.#damping = this.hold && new Damping(this.hold);
+  }
+
+  get lastPollMs(): number | null {
+    const time = this.#lastPollMs;
+    return typeof time === 'object' ? (time?.lastPollMs ?? null) : time;
   }
 
   get errorShare(): number | null {
@@ -195,7 +200,7 @@ export class TrackedCache implements CacheState {
     if (!decides) return NO_EFFECT;
 
     this.decisiveMs = poll.monotonicMs;
-    this.lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
+    this.#lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
     this.#judgedStartMs[family] = startMs(poll);
     const verdict =
       finding === null
@@ -233,7 +238,7 @@ export class TrackedCache implements CacheState {
     if (verdict.isAvailable && !this.acceptsPolls) this.#damping = null;
     else this.adoptHold(findingsOf(verdict.cause).hold ?? null);
     this.#reportedErrorShare = received.errorShare ?? null;
-    this.lastPollMs = received.lastPollMs;
+    this.#lastPollMs = received.sharedTimes ?? received.lastPollMs;
     if (isOwn && replacesOwn !== undefined)
       return this.#publish(
         { family: replacesOwn.family, poller: 'health', endMs },

@@ -61,8 +61,6 @@ export interface PeerChange {
   readonly deliveryServices: readonly DeliveryServiceId[];
 }
 
-const NO_CHANGE: PeerChange = { caches: [], deliveryServices: [] };
-
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 type KnownPeer<Name extends string> = Mutable<PeerState<Name>> & {
@@ -109,21 +107,26 @@ export class PeerStates<Name extends string> {
     this.#countAvailable();
   }
 
-  /** Records a result. Ignores peers that are not in the config. */
-  record({ peer: name, endMs, monotonicMs, outcome }: PolledPeer<Name>): PeerChange {
+  /** Like `store`, and returns what has changed. */
+  record(polled: PolledPeer<Name>): PeerChange {
+    const answerOf = (): PeerAnswer => this.#peers.get(polled.peer)?.answer ?? NO_ANSWER;
+    const before = answerOf();
+    this.store(polled);
+    return changeOf(before, answerOf());
+  }
+
+  /** Stores a result. Ignores peers that are not in the config. */
+  store({ peer: name, endMs, monotonicMs, outcome }: PolledPeer<Name>): void {
     const peer = this.#peers.get(name);
-    if (peer === undefined) return NO_CHANGE;
-    const before = peer.answer;
+    if (peer === undefined) return;
     peer.lastMs = endMs;
     peer.monotonicMs = monotonicMs;
-    peer.error =
-      outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, pollChecksumOf(outcome.answer));
+    peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, outcome.answer);
     peer.isUnreadable = isUnreadable(outcome);
     peer.answer = outcome.kind === 'answer' && peer.error === null ? outcome.answer : NO_ANSWER;
     if (peer.error === null) peer.lastSuccessMs = endMs;
     this.#updateAvailability(peer, endMs);
     this.#revision++;
-    return changeOf(before, peer.answer);
   }
 
   /**
@@ -195,7 +198,9 @@ export class PeerStates<Name extends string> {
    * Returns why a successful response is ignored, or null if it counts. A peer that has stopped polling would
    * otherwise keep dead caches up forever (D154).
    */
-  #idleReason(peer: KnownPeer<Name>, checksum: number): string | null {
+  #idleReason(peer: KnownPeer<Name>, answer: PeerAnswer): string | null {
+    if (this.#idleAfterMs === Number.POSITIVE_INFINITY) return null;
+    const checksum = pollChecksumOf(answer);
     if (checksum === 0 || checksum !== peer.checksum) {
       peer.checksum = checksum;
       peer.checksumChangedMs = peer.monotonicMs;
@@ -279,6 +284,7 @@ function differing<K, V>(
   same: (a: V, b: V) => boolean,
 ): K[] {
   const keys: K[] = [];
+  if (before === now) return keys;
   let kept = 0;
   for (const [key, value] of now) {
     const was = before.get(key);

@@ -24,6 +24,7 @@ import { changeListeners, type OnNews } from '../links/change-listener.ts';
 import type { Links, Member } from '../links/links.ts';
 import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
+import type { GroupFinding } from '../reports/report-reader.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import { NEVER, type Observation } from '../verdicts/observation.ts';
 import { HOP_MS, PROBE_INTERVAL_MS } from '../verdicts/timing.ts';
@@ -254,7 +255,7 @@ export class GroupPeering {
     const hasOther = outcome.kind === 'failure' ? !isGroupUnreachable : this.isReachable(group);
     const isPartial = outcome.kind === 'report' && !outcome.isWhole;
     if (group !== this.#own?.name && (error === null ? !isPartial : !hasOther)) {
-      this.states.record(polled);
+      this.states.store(polled);
       if (error !== null)
         this.#logSilence(group, member, outcome.kind === 'failure' ? outcome.failure.text : error, endMs);
       if (this.#unpolled.delete(group)) this.#options.onProgress?.();
@@ -283,20 +284,17 @@ export class GroupPeering {
       const sentMs = times.monotonicMs - durationMs;
       return { polled, known: older.receiveGroup(group, member, polled.outcome.answer, sentMs) };
     }
-    const reported = reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
-    const caches = new Map<CacheName, PeerVerdict>();
-    const shared = new Map<Observation, PeerVerdict>();
-    const known: CacheName[] = [];
-    for (const [cache, { isKnown, best }] of reported) {
-      if (outcome.isWhole)
-        caches.set(
-          cache,
-          getOrCreate(shared, best, () => peerVerdictOf(best)),
-        );
-      if (isKnown) known.push(cache);
-    }
-    const answer = { ...NO_ANSWER, caches };
-    return { polled: { peer: group, ...times, outcome: { kind: 'answer', answer } }, known };
+    const findings = reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
+    const answer = {
+      deliveryServices: NO_ANSWER.deliveryServices,
+      get caches() {
+        return new Map(Array.from(findings(), ([cache, { best }]) => [cache, peerVerdictOf(best)]));
+      },
+    };
+    return {
+      polled: { peer: group, ...times, outcome: { kind: 'answer', answer } },
+      known: knownIn(findings),
+    };
   }
 
   #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {
@@ -306,6 +304,11 @@ export class GroupPeering {
       `monitor ${member} does not report the caches that are not in developer_caches: ${reason}; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network`,
     );
   }
+}
+
+/** It does no work until it is read, which happens only during a handover. */
+function* knownIn(findings: () => ReadonlyMap<CacheName, GroupFinding>): Iterable<CacheName> {
+  for (const [cache, { isKnown }] of findings()) if (isKnown) yield cache;
 }
 
 /** Returns a poll as `/publish/DistributedPeerStates` shows it. */

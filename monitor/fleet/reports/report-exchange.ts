@@ -96,14 +96,14 @@ export class ReportExchange {
   /**
    * Takes the report of a monitor of `group`.
    *
-   * @returns the caches that the group polls
+   * @returns a function that lists the caches that the group polls
    */
   receive(
     group: GroupName,
     received: Report,
     sentMs: number,
     arrivedMs: number,
-  ): ReadonlyMap<CacheName, GroupFinding> {
+  ): () => ReadonlyMap<CacheName, GroupFinding> {
     const { verdicts, older, states, combined, snapshots, onStatuses } = this.#options;
     const { known } = verdicts;
     const report = this.sites.receive(group, received, sentMs);
@@ -123,12 +123,16 @@ export class ReportExchange {
     const reader = new ReceivedReport(known, report, clock.date(report.cursor, sentMs, arrivedMs));
     verdicts.run({ kind: 'monitors', news: reader.news });
 
-    const rows = reader.rows(snapshots?.namesOf(name, report.snapshotId) ?? null);
-    const polled = reader.polledIn(rows);
+    const { rows, summaries } = reader.read(snapshots?.namesOf(name, report.snapshotId) ?? null);
+    const polled = reader.polledIn({ rows, summaries });
     for (const { caches, observation } of rows)
       if (observation.result === 'unhealthy')
         states.adoptHoldsOf(caches.map((cache) => [cache.name, observation.verdict]));
-    verdicts.run({ kind: 'reported', observations: rows.flatMap((row) => older.reader.readRow(row)) });
+    verdicts.run({
+      kind: 'reported',
+      observations: rows.flatMap((row) => older.reader.readRow(row)),
+      summaries,
+    });
     return polled;
   }
 }

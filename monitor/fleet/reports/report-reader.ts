@@ -8,8 +8,16 @@ import type { NameHere } from '../../peers/other-snapshots.ts';
 import { causeInReport } from '../compat/older-verdicts.ts';
 import type { ObservedCache } from '../verdicts/address.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
-import type { Observed, ObserverNews } from '../verdicts/messages.ts';
-import { cannotMeasure, isAnswer, NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
+import type { Layout } from '../verdicts/layout.ts';
+import type { Observed, ObserverNews, Summarized } from '../verdicts/messages.ts';
+import {
+  cannotMeasure,
+  isAnswer,
+  isRoutine,
+  NEVER,
+  type Observation,
+  type Observer,
+} from '../verdicts/observation.ts';
 import { pathKey } from '../verdicts/observers.ts';
 import { lacksIn, type MonitorRow, type ObservationRow, type Report } from './report-format.ts';
 
@@ -25,6 +33,27 @@ function better(one: Observation, other = one): Observation {
   const lead =
     one.observer === other.observer ? 0 : Number(one.verdict.isAvailable) - Number(other.verdict.isAvailable);
   return (lead || one.atMs - other.atMs) > 0 ? one : other;
+}
+
+function allFindings(
+  ofRows: readonly (readonly [CacheName, GroupFinding])[],
+  summaries: readonly Summarized[],
+  layout: Layout,
+): ReadonlyMap<CacheName, GroupFinding> {
+  const polled = new Map<CacheName, GroupFinding>();
+  const add = (name: CacheName, { isKnown, best }: GroupFinding): void => {
+    const other = polled.get(name);
+    polled.set(name, { isKnown: isKnown || other?.isKnown === true, best: better(best, other?.best) });
+  };
+  for (const [name, finding] of ofRows) add(name, finding);
+  for (const { runs, observation } of summaries)
+    for (const { name } of layout.cachesIn(runs)) add(name, { isKnown: true, best: observation });
+  return polled;
+}
+
+interface Reported {
+  readonly rows: readonly Observed[];
+  readonly summaries: readonly Summarized[];
 }
 
 /** Reads one report. */
@@ -48,40 +77,59 @@ export class ReceivedReport {
   }
 
   /** Returns the rows and the summaries that are about caches of this monitor's snapshot. */
-  rows(nameHere: NameHere | null): Observed[] {
-    const { caches } = this.#known;
-    const { layout, summaries = [] } = this.#report;
-    const observed: Observed[] = [];
-    for (const [name, family, rows] of this.#report.caches) {
+  read(nameHere: NameHere | null): Reported {
+    const { caches, self } = this.#known;
+    const rows: Observed[] = [];
+    const summaries: Summarized[] = [];
+    for (const [name, family, some] of this.#report.caches) {
       const ownName = nameHere === null ? cacheName(name) : nameHere(cacheName(name));
       const cache = ownName === null ? undefined : caches.get(ownName);
-      if (cache !== undefined) for (const row of rows) observed.push(this.#observed([cache], family, row));
+      if (cache !== undefined) for (const row of some) rows.push(this.#observed([cache], family, row));
     }
     // A new snapshot may have arrived since the request.
-    for (const [family, row, runs] of layout === caches.layout.hash ? summaries : []) {
-      const some = caches.layout.cachesIn(runs).filter(({ name }) => nameHere?.(name) !== null);
-      observed.push(this.#observed(some, family, row));
+    for (const [family, row, runs] of (this.#report.layout === caches.layout.hash &&
+      this.#report.summaries) ||
+      []) {
+      const observed = this.#observed([], family, row);
+      const { observation, isLastState } = observed;
+      if (nameHere === null && isRoutine(observation) && observation.observer.sharesPaths && !isLastState)
+        summaries.push({ runs, family, observation });
+      else
+        rows.push({
+          ...observed,
+          caches: caches.layout.cachesIn(runs).filter(({ name }) => nameHere?.(name) !== null),
+        });
     }
-    return observed.filter(
-      ({ observation, isLastState }) => isLastState || observation.observer !== this.#known.self,
-    );
+    return {
+      rows: rows.filter(({ observation, isLastState }) => isLastState || observation.observer !== self),
+      summaries: summaries.filter(({ observation }) => observation.observer !== self),
+    };
   }
 
-  /** Returns the caches that the sender's group polls. Call it before the rows change the last states. */
-  polledIn(rows: readonly Observed[]): ReadonlyMap<CacheName, GroupFinding> {
+  /**
+   * Returns a function that lists the caches that the sender's group polls. That visits each of them, and is rarely
+   * needed. Call this before the rows change the last states.
+   */
+  polledIn({ rows, summaries }: Reported): () => ReadonlyMap<CacheName, GroupFinding> {
     const { observers, caches } = this.#known;
-    const polled = new Map<CacheName, GroupFinding>();
+    const { layout } = caches;
+    const group = this.news[0]?.monitor.group;
+    const isTheirs = (one: Observation): boolean => one.isScheduled && one.observer.group === group;
+    const findings: (readonly [CacheName, GroupFinding])[] = [];
     for (const { caches: some, family, observation: one, isLastState } of rows) {
-      if (isLastState || !one.isScheduled || one.observer.group !== this.news[0]?.monitor.group) continue;
-      for (const { name, cachegroup } of some) {
+      for (const { name, cachegroup } of !isLastState && isTheirs(one) ? some : []) {
         const isKnown = isAnswer(one)
           ? one.lacks === undefined || !cannotMeasure(one, caches.find(name, family)?.last ?? null)
           : one.isConfirmed && observers.normallyReaches(one.observer, pathKey(family, cachegroup));
-        const other = polled.get(name);
-        polled.set(name, { isKnown: isKnown || other?.isKnown === true, best: better(one, other?.best) });
+        findings.push([name, { isKnown, best: one }]);
       }
     }
-    return polled;
+    return () =>
+      allFindings(
+        findings,
+        summaries.filter(({ observation }) => isTheirs(observation)),
+        layout,
+      );
   }
 
   #readMonitor(row: MonitorRow): ObserverNews {

@@ -31,6 +31,9 @@ import {
 /** Routine polls that differ only in their times. */
 interface Summary {
   readonly family: Family;
+  /** How many rounds of polls its monitor has begun since. */
+  readonly round: number;
+  readonly verdict: number;
   oldest: Observation;
   sequence: number;
   readonly indexes: number[];
@@ -50,7 +53,7 @@ export class ReportWriter {
   readonly #verdicts = new Map<string, { readonly row: VerdictRow; readonly index: number }>();
   readonly #verdictIndexes = new Map<Verdict, number>();
   readonly #rows: CacheRow[] = [];
-  readonly #summaries = new Map<string, Summary>();
+  readonly #summaries = new Map<Observer, Summary[]>();
   /** The paths of the caches that have news or are in doubt. */
   readonly #paths = new Set<string>();
   /** The paths on which a new answer shows that only single caches fail. */
@@ -74,15 +77,17 @@ export class ReportWriter {
     const { self, caches } = this.#known;
     const { isWhole, layout } = this.#request;
     const isRelaying = [...this.#wanted].some((one) => one.group !== self.group && !this.#isAsking(one));
-    for (const cache of isWhole && isRelaying ? caches.all : caches.notable)
-      for (const address of cache.addresses) this.#add(address);
-    const summaries = [...this.#summaries.values()].map(
-      ({ family, oldest, sequence, indexes }): SummaryRow => [
-        family,
-        this.#rowOf({ ...oldest, sequence }, 0),
-        toRuns(indexes),
-      ],
-    );
+    if (isWhole && isRelaying) for (const cache of caches.layout.records) this.#addRecord(cache);
+    else for (const cache of caches.notable) this.#addCache(cache);
+    const summaries = [...this.#summaries.values()]
+      .flat()
+      .map(
+        ({ family, oldest, sequence, indexes }): SummaryRow => [
+          family,
+          this.#rowOf({ ...oldest, sequence }, 0),
+          toRuns(indexes),
+        ],
+      );
     return {
       timeMs: this.#known.wallMs,
       cursor: Math.floor(this.#known.nowMs),
@@ -97,7 +102,21 @@ export class ReportWriter {
     return group === this.#request.group && name === this.#request.monitor;
   }
 
-  #add(address: Address): void {
+  /** Adds a cache, or the whole block of which it is the first. */
+  #addRecord(first: ObservedCache): void {
+    const { checks, relay, group } = this.#request;
+    const caches = first.block?.caches ?? [first];
+    const getsNoRows = this.#hasSummaries && checks.length === 0 && !relay.includes(group);
+    if (getsNoRows) this.#addCache(first, caches.length);
+    else for (const cache of caches) this.#addCache(cache);
+  }
+
+  /** @param count the number of caches, from this one on, that its summaries apply to */
+  #addCache({ addresses }: ObservedCache, count = 1): void {
+    for (const address of addresses) this.#add(address, count);
+  }
+
+  #add(address: Address, count: number): void {
     const { isWhole, cursor, site } = this.#request;
     const { cache, observations, decision } = address;
     const isChanged =
@@ -108,15 +127,14 @@ export class ReportWriter {
     else if (this.#known.nowMs < address.deadlineMs) this.#awaitedPaths.add(address.path);
     if (!isChanged && !isWhole) return;
     const isEvent = isChanged && (address.eventMs >= cursor || this.#asked.has(cache));
-    const isQuiet =
-      !isEvent && observations.every(({ result, sinceMs }) => result === 'healthy' && sinceMs === null);
+    const isQuiet = !isEvent && observations.every(hasNoBadNews);
     const sent: ObservationRow[] = [];
     const isThinned =
       !isChanged && site !== undefined && !this.#hasSummaries && observations.every(isRoutine);
     for (const one of isThinned ? latestOfEachGroup(observations) : observations) {
       const form = this.#formOf(one, cache, isChanged, isQuiet);
       const shown = form === null ? null : forReport(one, address);
-      if (form === 'summary') this.#summarize(address, one);
+      if (form === 'summary') this.#summarize(address, one, count);
       else if (shown !== null) sent.push(this.#rowOf(shown, form === 'last-state' ? FLAGS.LAST_STATE : 0));
     }
     const { row, by } = decision;
@@ -145,16 +163,28 @@ export class ReportWriter {
     return fitsSummary && this.#hasSummaries ? 'summary' : 'row';
   }
 
-  #summarize({ cache, family }: Address, one: Observation): void {
-    const lateMs = roundMs(this.#known.config, cache.addresses.length) + cache.timeoutMs / 4;
+  #summarize({ cache, family }: Address, one: Observation, count: number): void {
+    const summary = this.#summaryFor(cache, family, one);
+    for (let index = cache.index; index < cache.index + count; index++) summary.indexes.push(index);
+    if (one.sequence < summary.sequence) summary.sequence = one.sequence;
+    if (one.atMs < summary.oldest.atMs) summary.oldest = one;
+  }
+
+  #summaryFor({ addresses, timeoutMs }: ObservedCache, family: Family, one: Observation): Summary {
+    const lateMs = roundMs(this.#known.config, addresses.length) + timeoutMs / 4;
     // A late poll gets a summary of its own, so that it cannot make all others look old.
     const round = Math.max(0, Math.floor((one.observer.heardMs - one.atMs) / lateMs));
-    const key = `${this.#indexOf(one.observer)} ${this.#verdictIndexOf(one)} ${family} ${one.pollsBoth} ${perMille(one)} ${round}`;
-    const create = (): Summary => ({ family, oldest: one, sequence: one.sequence, indexes: [] });
-    const summary = getOrCreate(this.#summaries, key, create);
-    summary.indexes.push(cache.index);
-    summary.sequence = Math.min(summary.sequence, one.sequence);
-    if (one.atMs < summary.oldest.atMs) summary.oldest = one;
+    const verdict = this.#verdictIndexOf(one);
+    const summaries = getOrCreate(this.#summaries, one.observer, noSummaries);
+    for (const summary of summaries) {
+      const { oldest } = summary;
+      const isAlike = oldest.pollsBoth === one.pollsBoth && perMille(oldest) === perMille(one);
+      if (isAlike && summary.family === family && summary.round === round && summary.verdict === verdict)
+        return summary;
+    }
+    const summary = { family, round, verdict, oldest: one, sequence: one.sequence, indexes: [] };
+    summaries.push(summary);
+    return summary;
   }
 
   #rowOf(one: Observation, extraFlags: number): ObservationRow {
@@ -173,11 +203,17 @@ export class ReportWriter {
   }
 
   #verdictIndexOf({ verdict }: Observation): number {
-    return getOrCreate(this.#verdictIndexes, verdict, () => {
-      const row = verdictRow(verdict);
-      return getOrCreate(this.#verdicts, JSON.stringify(row), () => ({ row, index: this.#verdicts.size }))
-        .index;
-    });
+    return this.#verdictIndexes.get(verdict) ?? this.#addVerdict(verdict);
+  }
+
+  #addVerdict(verdict: Verdict): number {
+    const row = verdictRow(verdict);
+    const { index } = getOrCreate(this.#verdicts, JSON.stringify(row), () => ({
+      row,
+      index: this.#verdicts.size,
+    }));
+    this.#verdictIndexes.set(verdict, index);
+    return index;
   }
 
   /** A last state may be from a monitor that the reader has not asked about. */
@@ -232,6 +268,10 @@ export class ReportWriter {
     return ms === null || ms === NEVER ? null : this.#ageOf(ms);
   }
 }
+
+const noSummaries = (): Summary[] => [];
+
+const hasNoBadNews = ({ result, sinceMs }: Observation): boolean => result === 'healthy' && sinceMs === null;
 
 const perMille = ({ errorShare }: Observation): number | undefined =>
   errorShare === undefined ? undefined : Math.round(1000 * errorShare);

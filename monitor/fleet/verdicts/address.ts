@@ -1,6 +1,7 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { movedFamilies } from '../../../common/snapshot/cache-identity.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
+import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { levelOver } from '../../health/overload.ts';
@@ -33,11 +34,39 @@ export interface ObservedCache extends CachePolling {
   readonly addresses: readonly Address[];
   /** Its number in the `Layout`. */
   index: number;
+  /** Set while it shares one record with its neighbours. */
+  block: Block | null;
+}
+
+/**
+ * Neighbours in the `Layout` that belong to one cachegroup, and of which only the same summaries are known. The first
+ * stands for all. Any other news ends the block, so the rule never has to know of it.
+ */
+export interface Block {
+  readonly caches: readonly ObservedCache[];
+  readonly first: ObservedCache;
+  /** Returns true if a routine poll only repeats one that all its caches have. */
+  isRenewedBy(family: Family, next: Observation): boolean;
+  /** Adds the verdict to `verdicts`: only for the first cache if just its times have changed. */
+  publish(verdict: ReceivedVerdict, verdicts: Map<CacheName, ReceivedVerdict>): void;
+  /** Gives each cache its own record again. */
+  end(): void;
 }
 
 const NONE: readonly Observation[] = [];
 
 const NO_STATE: Decision = { row: 'no-state', by: null };
+
+/** The part of an address that every poll renews. The caches of a `Block` share it. */
+interface Evidence {
+  observations: readonly Observation[];
+  answeredMs: number;
+  /** The last answer that had all measurements. */
+  measuredMs: number;
+  decision: Decision;
+  last: Observation | null;
+  reviewMs: number;
+}
 
 /** One cache over one IP family, with all that is known about it. Only its own methods change it. */
 export type Address = Readonly<TrackedAddress>;
@@ -59,14 +88,9 @@ class TrackedAddress {
   deputiesSinceMs = NEVER;
   /** The time since which a first report under its current status is expected, or null once one has arrived. */
   expectedMs: number | null;
-  /** The time at which the rule must be applied again, even without news. */
-  reviewMs = NEVER;
 
-  observations: readonly Observation[] = [];
   /** This monitor's own latest observation, which may have expired. */
   own: Observation | null = null;
-  /** The time of the last answer that any monitor got, unless it is undated. */
-  answeredMs = NEVER;
   /** The time of the latest second opinion by any monitor, or the last time at which probes replaced them. */
   opinionMs = NEVER;
   /** The time of the last change in `observations`. */
@@ -74,9 +98,6 @@ class TrackedAddress {
   /** The same without a monitor's first routine poll, whose exact time does not matter. */
   eventMs = NEVER;
 
-  decision = NO_STATE;
-  /** The observation behind the last state. It stays when it expires. */
-  last: Observation | null = null;
   /** The failures of pollers that have failed before and after another monitor's answer. Normally empty. */
   lostPaths: readonly Observation[] = NONE;
 
@@ -85,9 +106,15 @@ class TrackedAddress {
   #refutedMs: Map<Observer, number> | null = null;
   /** No observation up to this time may become the last state. */
   #endedMs = NEVER;
-  /** The last answer that had all measurements. */
-  #measuredMs = NEVER;
   #monitored: MonitoredCache;
+  #evidence: Evidence = {
+    observations: NONE,
+    answeredMs: NEVER,
+    measuredMs: NEVER,
+    decision: NO_STATE,
+    last: null,
+    reviewMs: NEVER,
+  };
 
   constructor(cache: ObservedCache, family: Family, nowMs: number) {
     this.cache = cache;
@@ -95,6 +122,52 @@ class TrackedAddress {
     this.expectedMs = nowMs;
     this.path = pathKey(family, cache.cachegroup);
     this.#monitored = cache.state.monitored;
+  }
+
+  get observations(): readonly Observation[] {
+    return this.#evidence.observations;
+  }
+
+  /** The time of the last answer that any monitor got, unless it is undated. */
+  get answeredMs(): number {
+    return this.#evidence.answeredMs;
+  }
+
+  get decision(): Decision {
+    return this.#evidence.decision;
+  }
+
+  /** The observation behind the last state. It stays when it expires. */
+  get last(): Observation | null {
+    return this.#evidence.last;
+  }
+
+  /** The time at which the rule must be applied again, even without news. */
+  get reviewMs(): number {
+    return this.#evidence.reviewMs;
+  }
+
+  /** Returns true if the same summaries are all that is known of both addresses. */
+  hasSameEvidence(other: Address): boolean {
+    const [mine, theirs] = [this.#evidence, (other as TrackedAddress).#evidence];
+    return (
+      this.family === other.family &&
+      mine.decision.by === theirs.decision.by &&
+      mine.last === theirs.last &&
+      mine.answeredMs === theirs.answeredMs &&
+      mine.measuredMs === theirs.measuredMs &&
+      mine.observations.length === theirs.observations.length &&
+      mine.observations.every((one) => theirs.observations.includes(one))
+    );
+  }
+
+  /** From now on, each observation and each review of `first` also applies to this address. */
+  shareEvidence(first: Address): void {
+    this.#evidence = (first as TrackedAddress).#evidence;
+  }
+
+  endSharing(): void {
+    this.#evidence = { ...this.#evidence };
   }
 
   /** True if the cache's new config has another address or port, of which this object knows nothing. */
@@ -112,13 +185,13 @@ class TrackedAddress {
     if (monitored.status !== this.#monitored.status) this.expectedMs = nowMs;
     this.cache = cache;
     this.#monitored = monitored;
-    this.reviewMs = NEVER;
+    this.#evidence.reviewMs = NEVER;
   }
 
   /** Forgets the state, because no monitor polls over this family. */
   clear(): void {
-    this.decision = NO_STATE;
-    this.last = null;
+    this.#evidence.decision = NO_STATE;
+    this.#evidence.last = null;
     this.lostPaths = NONE;
     this.phase = 'settled';
     this.markReported();
@@ -135,12 +208,12 @@ class TrackedAddress {
 
   /** Drops the observations that have expired. This begins a review, which then sets the time of the next one. */
   expire(isFresh: (one: Observation) => boolean): void {
-    if (!this.observations.every(isFresh)) this.observations = this.observations.filter(isFresh);
-    this.reviewMs = Number.POSITIVE_INFINITY;
+    if (!this.observations.every(isFresh)) this.#evidence.observations = this.observations.filter(isFresh);
+    this.#evidence.reviewMs = Number.POSITIVE_INFINITY;
   }
 
   setDecision(decision: Decision, self: Observer, rules: VerdictRules, nowMs: number): void {
-    this.decision = decision;
+    this.#evidence.decision = decision;
     if (this.isDownFor(self)) this.opinionMs = nowMs;
     this.#updateLostPaths(rules);
   }
@@ -161,7 +234,7 @@ class TrackedAddress {
 
   /** Makes an observation the last state, unless that has ended since. */
   keepLastState(one: Observation): void {
-    this.last = one.atMs > this.#endedMs ? one : null;
+    this.#evidence.last = one.atMs > this.#endedMs ? one : null;
   }
 
   /** Ends the last state, because the cache is in another cachegroup or has failed while it was out of service. */
@@ -176,7 +249,7 @@ class TrackedAddress {
     if (
       last === null ||
       offered.atMs > last.atMs + MAX_DELAY_MS ||
-      (offered.atMs > this.#measuredMs && cannotMeasure(last, offered))
+      (offered.atMs > this.#evidence.measuredMs && cannotMeasure(last, offered))
     )
       this.keepLastState(offered);
   }
@@ -223,7 +296,7 @@ class TrackedAddress {
     // The shortage may end at any time.
     const pauseMs = Math.max(REQUEST_MS, nowMs - usualMs);
     const nextMs = nowMs < usualMs ? usualMs : Math.min(endMs, nowMs + pauseMs);
-    this.reviewMs = Math.min(this.reviewMs, nextMs);
+    this.#evidence.reviewMs = Math.min(this.reviewMs, nextMs);
   }
 
   moveDeadline(deadlineMs: number): void {
@@ -279,12 +352,12 @@ class TrackedAddress {
         ? next.observer.group === own || !isRoutine(next)
         : differs(next, known) || this.#hasOtherLevel(next, known));
     next.changedMs = isChange ? nowMs : (known?.changedMs ?? NEVER);
-    this.observations =
+    this.#evidence.observations =
       known === undefined ? [...this.observations, next] : this.observations.with(index, next);
-    if (isAnswer(next) && !next.isUndated) this.answeredMs = Math.max(this.answeredMs, next.atMs);
+    if (isAnswer(next) && !next.isUndated) this.#evidence.answeredMs = Math.max(this.answeredMs, next.atMs);
     if (isAnswer(next) && !this.#answeredGroups.includes(next.observer.group))
       this.#answeredGroups = this.#answeredGroups.concat(next.observer.group);
-    if (isRoutine(next)) this.#measuredMs = Math.max(this.#measuredMs, next.atMs);
+    if (isRoutine(next)) this.#evidence.measuredMs = Math.max(this.#evidence.measuredMs, next.atMs);
     if (!next.isScheduled) this.opinionMs = Math.max(this.opinionMs, next.atMs);
     if (isChange) this.changedMs = nowMs;
     if (isChange && (known !== undefined || !isRoutine(next) || this.doubtMs !== null)) this.eventMs = nowMs;

@@ -2,7 +2,7 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { Address, ObservedCache } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
-import type { Observed, ObserverNews } from './messages.ts';
+import type { Input, Observed, ObserverNews, Summarized } from './messages.ts';
 import { NEVER, type Observer } from './observation.ts';
 import type { Reviews } from './reviews.ts';
 import { JITTER_MS, lateReportsMs, newsMs } from './timing.ts';
@@ -42,25 +42,35 @@ export class FleetNews {
     if (monitor.group !== self.group) this.#recordArrival(monitor);
   }
 
-  /**
-   * Stores observations, and reviews their caches.
-   *
-   * @param firstHand the caches that the news is about, unless it is from a report
-   */
-  merge(observations: readonly Observed[], firstHand?: readonly ObservedCache[]): void {
+  /** Stores observations, and reviews their caches. */
+  merge(news: Extract<Input, { kind: 'reported' | 'observed' }>): void {
     const { self, caches, effects, nowMs } = this.#known;
-    const due = new Set(firstHand);
+    const isFirstHand = news.kind === 'observed';
+    const due = new Set(isFirstHand ? news.caches : undefined);
     let isNews = false;
-    for (const { caches: some, family, observation, isLastState } of observations) {
-      for (const cache of some) {
-        const address = caches.ensureAddress(cache, family, nowMs);
-        const { observations: before, last } = address;
-        if (isLastState) address.offerLastState(observation);
-        else if (address.add(observation, self.group, nowMs))
-          isNews ||= firstHand !== undefined || this.#reportsOn(observation.observer);
-        if (observation.isVerdict || address.observations !== before || address.last !== last) due.add(cache);
+    const store = (
+      cache: ObservedCache,
+      { family, observation, isLastState }: Omit<Observed, 'caches'>,
+    ): void => {
+      const address = caches.ensureAddress(cache, family, nowMs);
+      const { observations: before, last } = address;
+      if (isLastState) address.offerLastState(observation);
+      else if (address.add(observation, self.group, nowMs))
+        isNews ||= isFirstHand || this.#reportsOn(observation.observer);
+      if (observation.isVerdict || address.observations !== before || address.last !== last) due.add(cache);
+    };
+    for (const observed of news.observations) {
+      for (const cache of observed.caches) {
+        cache.block?.end();
+        store(cache, observed);
       }
     }
+    // All blocks that have to end do so first. Otherwise only the first cache of one would be due for a review.
+    const summaries = (!isFirstHand && news.summaries) || [];
+    const recordsOf = ({ runs, family, observation }: Summarized): readonly ObservedCache[] =>
+      caches.layout.recordsIn(runs, (block) => block.isRenewedBy(family, observation));
+    for (const summary of summaries) recordsOf(summary);
+    for (const summary of summaries) for (const cache of recordsOf(summary)) store(cache, summary);
     this.#reviews.review(due);
     if (isNews) effects.push({ kind: 'notify' });
   }

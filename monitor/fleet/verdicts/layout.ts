@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { ObservedCache } from './address.ts';
+import type { Block, ObservedCache } from './address.ts';
 
 /** Numbers the caches of the CDN, so that monitors with the same `hash` can name many of them in a few bytes. */
 export class Layout {
@@ -16,15 +16,39 @@ export class Layout {
 
   /** Returns the caches that `toRuns` has named. */
   cachesIn(runs: readonly number[]): ObservedCache[] {
-    const caches: ObservedCache[] = [];
-    let end = 0;
-    for (let at = 0; at + 1 < runs.length; at += 2) {
-      const start = end + (runs[at] ?? 0);
-      end = start + (runs[at + 1] ?? 0);
-      for (const cache of this.#caches.slice(start, end)) caches.push(cache);
-    }
-    return caches;
+    return rangesOf(runs).flatMap(([start, end]) => this.#caches.slice(start, end));
   }
+
+  /** One cache for each record: the first of each block, and all that are in none. */
+  get records(): ObservedCache[] {
+    return this.recordsIn([0, this.#caches.length], () => true);
+  }
+
+  /** Returns the `records` in these runs. It ends each block that is only partly in them, or that does not `fit`. */
+  recordsIn(runs: readonly number[], fits: (block: Block) => boolean): ObservedCache[] {
+    const records: ObservedCache[] = [];
+    for (const [start, end] of rangesOf(runs)) {
+      for (let index = start; index < Math.min(end, this.#caches.length); ) {
+        const cache = this.#caches[index] as ObservedCache;
+        const { block } = cache;
+        if (block && (block.first !== cache || index + block.caches.length > end || !fits(block)))
+          block.end();
+        records.push(cache);
+        index += cache.block?.caches.length ?? 1;
+      }
+    }
+    return records;
+  }
+}
+
+function rangesOf(runs: readonly number[]): (readonly [start: number, end: number])[] {
+  const ranges: [number, number][] = [];
+  for (let at = 0, end = 0; at + 1 < runs.length; at += 2) {
+    const start = end + (runs[at] ?? 0);
+    end = start + (runs[at + 1] ?? 0);
+    ranges.push([start, end]);
+  }
+  return ranges;
 }
 
 /** Returns pairs of numbers: how many caches to skip, and how many to take. */

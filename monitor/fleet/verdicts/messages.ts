@@ -40,7 +40,7 @@ export type Input = Readonly<
   | { kind: 'heard'; monitors: readonly Observer[]; timeMs: number }
   /** What a report says about monitors, and then about caches. */
   | { kind: 'monitors'; news: readonly ObserverNews[] }
-  | { kind: 'reported'; observations: readonly Observed[] }
+  | { kind: 'reported'; observations: readonly Observed[]; summaries?: readonly Summarized[] }
   /** Observations that other monitors learn from this one. The rule runs on `caches` even without any. */
   | { kind: 'observed'; observations: readonly Observed[]; caches: readonly ObservedCache[] }
   /** The second half of a retry, and that of a tick. */
@@ -73,6 +73,11 @@ export interface Observed {
   readonly observation: Observation;
   /** True if it is the one behind a state that no monitor can confirm now. */
   readonly isLastState?: boolean;
+}
+
+/** A routine poll that applies to each cache in these runs of the `Layout`. */
+export interface Summarized extends Pick<Observed, 'family' | 'observation'> {
+  readonly runs: readonly number[];
 }
 
 export interface ObserverNews

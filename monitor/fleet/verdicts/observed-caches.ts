@@ -22,6 +22,7 @@ export class ObservedCaches {
 
   /** Follows the caches of `CacheStates`. An address that remains keeps its observations. */
   apply(states: readonly CacheState[], polling: ReadonlyMap<CacheName, CachePolling>, nowMs: number): void {
+    for (const { block } of this.layout.records) block?.end();
     const before = new Map(Array.from(this.all, (cache) => [cache.state, cache]));
     this.#caches = new Map();
     this.#byCachegroup = new Map();
@@ -153,7 +154,17 @@ export class ObservedCaches {
   ): ObservedCache {
     const { name, server } = state.monitored;
     const addresses: Address[] = [];
-    const cache = { ...polling, name, cachegroup: server.cachegroup, state, addresses, index: 0 };
+    const { timeoutMs, families } = polling;
+    const cache = {
+      timeoutMs,
+      families,
+      name,
+      cachegroup: server.cachegroup,
+      state,
+      addresses,
+      index: 0,
+      block: null,
+    };
     for (const family of FAMILIES) {
       const kept = known?.addresses.find((one) => one.family === family && !one.hasMoved);
       const hasFamily = family === 'ipv4' ? state.monitored.hasIpv4 : state.monitored.hasIpv6;

@@ -1,10 +1,12 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
 import type { Address, ObservedCache } from './address.ts';
+import { type CalmCache, publishInBlocks } from './blocks.ts';
 import { DeadCachegroups } from './dead-cachegroups.ts';
 import { decidingParts, isUnpolled } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
-import { isAnswer, isRoutine, NEVER, type Observer } from './observation.ts';
+import { isAnswer, isRoutine, NEVER, type Observation, type Observer } from './observation.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { verdictToPublish } from './publish.ts';
 import { type AddressVerdict, addressVerdict } from './published-verdict.ts';
@@ -30,16 +32,35 @@ export class Reviews {
   }
 
   /** Applies the rule to these caches, and publishes the results together. */
-  review(caches: Iterable<ObservedCache>): void {
+  review(caches: ReadonlySet<ObservedCache>): void {
     const known = this.#known;
     const verdicts = new Map<CacheName, ReceivedVerdict>();
-    for (const cache of caches) {
+    const calm: CalmCache[] = [];
+    for (const cache of this.#recordsOf(caches)) {
       // A second opinion may end after a snapshot has replaced its address.
       if (known.caches.get(cache.name) !== cache) continue;
       const verdict = verdictToPublish(known, cache, this.#reviewCache(cache));
-      if (verdict !== null) verdicts.set(cache.name, verdict);
+      if (verdict === null) continue;
+      if (cache.block !== null || isCalm(known.caches, cache)) calm.push({ cache, verdict });
+      else verdicts.set(cache.name, verdict);
     }
+    publishInBlocks(calm, verdicts);
     if (verdicts.size > 0) known.effects.push({ kind: 'publish', verdicts });
+  }
+
+  /** Replaces the caches of a block by its first. If an observation has expired, the block ends, and all are due. */
+  #recordsOf(caches: ReadonlySet<ObservedCache>): ReadonlySet<ObservedCache> {
+    const records = new Set<ObservedCache>();
+    for (const cache of caches) {
+      const { block } = cache;
+      if (block === null || cache.addresses.every((one) => one.observations.every(this.#freshness(cache))))
+        records.add(block?.first ?? cache);
+      else {
+        block.end();
+        for (const one of block.caches) records.add(one);
+      }
+    }
+    return records;
   }
 
   /** Reviews the waits that have ended or have news of their paths, and with `all` also expired observations. */
@@ -54,7 +75,7 @@ export class Reviews {
     }
     if (all && nowMs >= this.#firstReviewMs) {
       this.#firstReviewMs = Number.POSITIVE_INFINITY;
-      for (const cache of caches.all)
+      for (const cache of caches.layout.records)
         for (const { reviewMs } of cache.addresses)
           if (reviewMs <= nowMs) due.add(cache);
           else this.#firstReviewMs = Math.min(this.#firstReviewMs, reviewMs);
@@ -91,15 +112,19 @@ export class Reviews {
     return decidingParts(parts);
   }
 
-  #expire(address: Address): void {
+  #freshness({ addresses, timeoutMs }: ObservedCache): (one: Observation) => boolean {
     const { config, silence, stretch, nowMs } = this.#known;
-    const { addresses, timeoutMs } = address.cache;
     const maxAgeMs = freshMs(config, addresses.length, timeoutMs, stretch);
-    address.expire(
-      ({ atMs, observer }) =>
-        nowMs - atMs < maxAgeMs && (config.groupFailoverMs === 0 || !silence.has(observer)),
-    );
+    return ({ atMs, observer }) =>
+      nowMs - atMs < maxAgeMs && (config.groupFailoverMs === 0 || !silence.has(observer));
+  }
+
+  #expire(address: Address): void {
+    const { config, stretch, nowMs } = this.#known;
+    const { addresses, timeoutMs } = address.cache;
+    address.expire(this.#freshness(address.cache));
     const usualMs = freshMs(config, addresses.length, timeoutMs, 1);
+    const maxAgeMs = freshMs(config, addresses.length, timeoutMs, stretch);
     for (const { atMs } of address.observations) address.reviewAt(atMs + usualMs, atMs + maxAgeMs, nowMs);
   }
 
@@ -147,10 +172,17 @@ export class Reviews {
   }
 }
 
-function observedBy({ all }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
+/** Returns true if another group's routine polls are all that is known of a cache, and have been for a while. */
+const isCalm = ({ notable }: ObservedCaches, cache: ObservedCache): boolean =>
+  !notable.has(cache) &&
+  !isPolledLocally(cache.state) &&
+  cache.state.unproven.length === 0 &&
+  cache.addresses.every(({ observations }) => observations.every(({ isUndated }) => !isUndated));
+
+function observedBy({ layout }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
   const isTheirs = ({ observations }: Address): boolean =>
     observations.some(({ observer }) => monitors.includes(observer));
-  return monitors.length === 0 ? [] : [...all].filter(({ addresses }) => addresses.some(isTheirs));
+  return monitors.length === 0 ? [] : layout.records.filter(({ addresses }) => addresses.some(isTheirs));
 }
 
 function shouldReach(known: Knowledge, monitor: Observer, { cache, path, answeredMs }: Address): boolean {

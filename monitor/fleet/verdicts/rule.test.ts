@@ -248,7 +248,7 @@ function published(
   const monitored = monitoredCache({ status: facts.status as 'REPORTED' });
   const cache = {
     ...{ name: monitored.name, cachegroup: cachegroupName('lima'), state: { monitored } as CacheState },
-    ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0 },
+    ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0, block: null },
   };
   const address = newAddress(cache, family, NOW);
   Object.assign(address, {
@@ -349,7 +349,7 @@ describe('the wait for second opinions over the second IP family', () => {
     const state = { monitored: monitoredCache() } as CacheState;
     const cache = {
       ...{ name: state.monitored.name, cachegroup: cachegroupName('a1'), state, addresses },
-      ...{ timeoutMs: 2000, families: [], index: 0 },
+      ...{ timeoutMs: 2000, families: [], index: 0, block: null },
     };
     const [ipv4, ipv6] = [newAddress(cache, 'ipv4', 0), newAddress(cache, 'ipv6', 0)];
     addresses.push(ipv4, ipv6);

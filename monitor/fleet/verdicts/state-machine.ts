@@ -94,9 +94,9 @@ export class StateMachine {
         for (const news of input.news) this.#news.mergeMonitor(news);
         return;
       case 'reported':
-        return this.#news.merge(input.observations);
+        return this.#news.merge(input);
       case 'observed':
-        return this.#news.merge(input.observations, input.caches);
+        return this.#news.merge(input);
       default:
         return input satisfies never;
     }
