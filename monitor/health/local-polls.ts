@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Mutable } from '../../common/mutable.ts';
 import type { Threshold } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { Sample } from '../parse/sample.ts';
@@ -182,17 +183,18 @@ export class LocalPolls implements PollResults {
       vitals = { ...vitals, loadAverage5: load('loadavg5', five), loadAverage15: load('loadavg15', fifteen) };
     }
     const queryTimeMs = Math.max(0, Math.trunc(durationMs - (poll.pathMs ?? 0)));
-    this[poller] = {
-      vitals,
-      queryTimeMs,
-      last: { endMs, durationMs, error: null },
-      spanMs: spanMs(before, poll),
-      goodDurationMs: durationMs,
-      goodPolls: before.goodPolls + 1,
-      failures: 0,
-      answeredOver: family,
-      isAnswering: true,
-    };
+    // It is changed in place, because an object that lives until the next poll is costly to collect.
+    const state: Mutable<PollerState> = before === NEVER_POLLED ? { ...before } : before;
+    state.spanMs = spanMs(before, poll);
+    state.vitals = vitals;
+    state.queryTimeMs = queryTimeMs;
+    state.last = { endMs, durationMs, error: null };
+    state.goodDurationMs = durationMs;
+    state.goodPolls++;
+    state.failures = 0;
+    state.answeredOver = family;
+    state.isAnswering = true;
+    this[poller] = state;
     // Health polls lack these statistics, so the result stays until the next stat poll (D35).
     if (poller === 'stat') this.#checkRawThresholds(cache, sample);
     this.countResponses(poller, responseCounts(sample.stats), monotonicMs);

@@ -9,6 +9,11 @@ import {
   parseServerStatus,
   type Threshold,
 } from '../../common/snapshot/monitoring.ts';
+import {
+  type Family,
+  POLLING_PROTOCOLS,
+  type PollingProtocol,
+} from '../../common/snapshot/polling-protocols.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import { type Protection, protectionOf } from './protection.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from './thresholds.ts';
@@ -116,3 +121,10 @@ const bareAddresses = ({ server }: MonitoredCache): readonly string[] =>
     .flatMap(({ addresses }) => addresses)
     .filter(({ serviceAddress }) => serviceAddress)
     .map(({ address }) => address.split('/', 1)[0] ?? '');
+
+export const isPolledOver = (
+  { hasIpv4, hasIpv6 }: MonitoredCache,
+  family: Family,
+  protocol: PollingProtocol,
+): boolean =>
+  (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;

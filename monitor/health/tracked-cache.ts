@@ -1,9 +1,5 @@
 import { movedFamilies } from '../../common/snapshot/cache-identity.ts';
-import {
-  type Family,
-  POLLING_PROTOCOLS,
-  type PollingProtocol,
-} from '../../common/snapshot/polling-protocols.ts';
+import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { Ownership, PollEffect, PollingRules, ReceivedVerdict, SharedTimes } from './cache-inputs.ts';
 import {
   type CacheState,
@@ -21,7 +17,7 @@ import { type FamilyLoss, familyChange, isUpOver } from './family-events.ts';
 import { findingsOf } from './findings.ts';
 import { type ErrorShares, type Hold, type HoldReason, isActive, nextHold, reasonOf } from './hold.ts';
 import { LocalPolls, lastEvaluation } from './local-polls.ts';
-import type { MonitoredCache } from './monitored-cache.ts';
+import { isPolledOver, type MonitoredCache } from './monitored-cache.ts';
 import { despiteOverload } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { defersToHealthPolls, withHealthVitals } from './poller-precedence.ts';
@@ -95,7 +91,9 @@ export class TrackedCache implements CacheState {
     const moved = movedFamilies(this.monitored.server, monitored.server);
     this.monitored = monitored;
     if (moved.length > 0) this.unproven = [...new Set([...this.unproven, ...moved])];
-    this.#keepUnproven((family) => monitored.status === 'REPORTED' && this.#isPolledOver(family, protocol));
+    this.#keepUnproven(
+      (family) => monitored.status === 'REPORTED' && isPolledOver(monitored, family, protocol),
+    );
     const last = this.polls.health.last === null ? null : lastEvaluation(this.polls);
     this.assign(ownership);
     this.#forgetUnpolledFamilies(protocol);
@@ -174,11 +172,11 @@ export class TrackedCache implements CacheState {
     const cache = this.monitored;
     const isShared = rules.isShared && cache.status === 'REPORTED';
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
-    const before = this.polls[poller];
+    const lastQueryTimeMs = this.polls[poller].queryTimeMs;
     const mayHaveWaited = isShared && this.#mayHaveWaited(family);
     let evaluation = this.polls.record(cache, poll);
     if (mayHaveWaited && evaluation.kind === 'vitals')
-      evaluation = { ...evaluation, queryTimeMs: Math.min(evaluation.queryTimeMs, before.queryTimeMs) };
+      evaluation = { ...evaluation, queryTimeMs: Math.min(evaluation.queryTimeMs, lastQueryTimeMs) };
     const isOutdated = this.#isOutdated(poll);
     if (poller === 'health') this.#wasOutdated = isOutdated;
     const effective = withHealthVitals(this.polls, poller, evaluation);
@@ -286,7 +284,7 @@ export class TrackedCache implements CacheState {
     // A family that passed before the hold was adopted stays up until its next poll.
     const evadesHold = (family: Family): boolean =>
       family !== judgedNext &&
-      this.#isPolledOver(family, protocol) &&
+      isPolledOver(this.monitored, family, protocol) &&
       isUpOver(this.firstHand ?? this.verdict ?? DOWN, family);
     const isHeld = isActive(this.hold, this.polls.health.last?.endMs ?? Infinity);
     if (isHeld && (evadesHold('ipv4') || evadesHold('ipv6'))) return;
@@ -317,13 +315,11 @@ export class TrackedCache implements CacheState {
     const other = family === 'ipv4' ? 'ipv6' : 'ipv4';
     const isFirst = this.polls[poller].failures <= (this.monitored.protection?.fall ?? 1);
     return (
-      !isShared && isFirst && this.#isPolledOver(other, protocol) && this.#judgedStartMs[other] === -Infinity
+      !isShared &&
+      isFirst &&
+      isPolledOver(this.monitored, other, protocol) &&
+      this.#judgedStartMs[other] === -Infinity
     );
-  }
-
-  #isPolledOver(family: Family, protocol: PollingProtocol): boolean {
-    const { hasIpv4, hasIpv6 } = this.monitored;
-    return (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
   }
 
   get #isAvailable(): boolean {
@@ -367,7 +363,7 @@ export class TrackedCache implements CacheState {
 
   /** Clears what is known about families that are not polled, because no poll would ever clear it. */
   #forgetUnpolledFamilies(protocol: PollingProtocol): void {
-    const isPolled = (family: Family): boolean => this.#isPolledOver(family, protocol);
+    const isPolled = (family: Family): boolean => isPolledOver(this.monitored, family, protocol);
     this.#damping?.keepOnly(isPolled);
     if (this.upFrom === NO_LOST_PATH) return;
     const { ipv4, ipv6 } = this.upFrom;

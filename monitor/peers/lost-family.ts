@@ -1,11 +1,8 @@
 /** Finds caches that are available over only one of their IP families. */
-import {
-  type Family,
-  POLLING_PROTOCOLS,
-  type PollingProtocol,
-} from '../../common/snapshot/polling-protocols.ts';
+import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import { isUpOver } from '../health/family-events.ts';
+import { isPolledOver } from '../health/monitored-cache.ts';
 import type { CombinedCache, CombinedStates } from './combined-states.ts';
 
 /** Returns true if a cache is available, but not over this family, which it has and which is polled. */
@@ -15,8 +12,7 @@ export function isFamilyDown(
   protocol: PollingProtocol,
 ): boolean {
   if (cache?.verdict?.isAvailable !== true || isUpOver(cache.verdict, family)) return false;
-  const { hasIpv4, hasIpv6 } = cache.monitored;
-  return (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
+  return isPolledOver(cache.monitored, family, protocol);
 }
 
 /**

@@ -11,9 +11,14 @@ interface Batch {
   readonly timer: NodeJS.Timeout;
 }
 
-interface Entry {
+class Entry {
   action: (() => void) | null;
   readonly batch: Batch;
+
+  constructor(action: () => void, batch: Batch) {
+    this.action = action;
+    this.batch = batch;
+  }
 }
 
 /**
@@ -37,7 +42,7 @@ export class BatchedTimers implements Timers {
       batch = { entries, waiting: 0, timer: setTimeout(fire, ms, entries) };
       this.#open.set(ms, batch);
     }
-    const entry: Entry = { action, batch };
+    const entry = new Entry(action, batch);
     batch.entries.push(entry);
     batch.waiting++;
     return entry;

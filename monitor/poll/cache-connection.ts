@@ -74,6 +74,17 @@ const TCP_KEEP_ALIVE_MS = 60_000;
 
 const GZIP_HEADER = 'accept-encoding: gzip';
 
+/** An exchange that waits for a socket, and the parser of its response. */
+class Awaiting {
+  readonly exchange: Exchange;
+  readonly parser: ResponseParser;
+
+  constructor(exchange: Exchange) {
+    this.exchange = exchange;
+    this.parser = new ResponseParser(exchange);
+  }
+}
+
 /**
  * An HTTP/1.1 client for one URL, with one kept-alive socket and one exchange at a time. After a redirect it
  * keeps a second connection to the redirect's target. Any failure closes both: the socket may lead to a worker
@@ -100,8 +111,7 @@ export class CacheConnection implements ExchangeConnection {
   /** The start of the last request, or minus infinity if the socket must not be reused. */
   #usedMs = 0;
   #unpausedBytes = 0;
-  /** The exchange that waits for this socket, and the parser of its response. */
-  #awaiting: { readonly exchange: Exchange; readonly parser: ResponseParser } | null = null;
+  #awaiting: Awaiting | null = null;
   /** The running exchange that started here. It may have been redirected to another connection. */
   #running: Exchange | null = null;
   #redirected: CacheConnection | null = null;
@@ -144,7 +154,7 @@ export class CacheConnection implements ExchangeConnection {
     this.#moves = moves;
     this.#usedMs = nowMs;
     this.#unpausedBytes = 0;
-    this.#awaiting = { exchange, parser: new ResponseParser(exchange) };
+    this.#awaiting = new Awaiting(exchange);
     if (this.#socket !== null) {
       this.#write(this.#socket);
       return;

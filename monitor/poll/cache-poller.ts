@@ -28,6 +28,30 @@ export interface PollResult {
   readonly outcome: FetchOutcome;
 }
 
+class FinishedPoll implements PollResult {
+  readonly endMs = Date.now();
+  readonly monotonicMs = monotonicNow();
+  readonly target: PollTarget;
+  readonly probe: Probe;
+  readonly outcome: FetchOutcome;
+  readonly durationMs: number;
+  readonly stalledMs: number;
+
+  constructor(
+    target: PollTarget,
+    probe: Probe,
+    outcome: FetchOutcome,
+    durationMs: number,
+    stalledMs: number,
+  ) {
+    this.target = target;
+    this.probe = probe;
+    this.outcome = outcome;
+    this.durationMs = durationMs;
+    this.stalledMs = stalledMs;
+  }
+}
+
 export interface PollerOptions {
   readonly userAgent: string;
   /** Shifts the schedule, so that two monitors poll a cache at different times. */
@@ -192,15 +216,7 @@ export class CachePoller {
       const { target } = polled;
       if (!keepsConnections(target, options)) closeConnections(polled);
       this.#end(polled, outcome.kind === 'answer' ? 'slow' : 'failing');
-      const result = {
-        target,
-        probe,
-        endMs: Date.now(),
-        monotonicMs: monotonicNow(),
-        durationMs,
-        stalledMs,
-        outcome,
-      };
+      const result = new FinishedPoll(target, probe, outcome, durationMs, stalledMs);
       polled.running = true;
       // A large body skips the backlog, where it would not count against the body budget.
       if (outcome.kind === 'answer' && outcome.body.length > SMALL_BYTES) this.#report(polled, result);

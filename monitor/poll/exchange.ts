@@ -39,6 +39,24 @@ export type FetchOutcome =
       readonly location?: string;
     };
 
+class Answer {
+  readonly kind = 'answer';
+  readonly body: Buffer;
+  readonly contentType: string;
+  readonly etag: string;
+  readonly sentMs: number;
+  retriedMs: number | undefined;
+  dateMs: number | undefined;
+  pathMs: number | undefined;
+
+  constructor(body: Buffer, contentType: string, etag: string, sentMs: number) {
+    this.body = body;
+    this.contentType = contentType;
+    this.etag = etag;
+    this.sentMs = sentMs;
+  }
+}
+
 /** Returns when the attempt that decided a poll started. The time before a retry is not the cache's `queryTime`. */
 export const attemptStartMs = (outcome: FetchOutcome, pollStartMs: number): number =>
   (outcome.kind === 'answer' ? outcome.retriedMs : undefined) ?? pollStartMs;
@@ -277,16 +295,12 @@ export class Exchange implements ResponseHandler, BodyHolder {
   }
 
   #succeed(): void {
-    this.#finish({
-      kind: 'answer',
-      body: this.#body.bytes,
-      contentType: this.#contentType,
-      sentMs: this.#sentMs,
-      retriedMs: this.#retriedMs,
-      dateMs: this.#dateMs,
-      etag: this.#etag,
-      pathMs: this.#first.path && this.#pathMs(this.#first.timers.now() - this.#requestMs - this.#responseMs),
-    });
+    const answer = new Answer(this.#body.bytes, this.#contentType, this.#etag, this.#sentMs);
+    answer.retriedMs = this.#retriedMs;
+    answer.dateMs = this.#dateMs;
+    answer.pathMs =
+      this.#first.path && this.#pathMs(this.#first.timers.now() - this.#requestMs - this.#responseMs);
+    this.#finish(answer);
   }
 
   get #hasPayload(): boolean {

@@ -1,15 +1,15 @@
 import { ResponseError } from './fetch-failure.ts';
 
 /** The parts of a response head that polls use. A missing header is an empty string. */
-export interface ResponseHead {
-  status: number;
+export class ResponseHead {
+  status = 0;
   /** Content-Length, or -1 if there is none. */
-  length: number;
-  contentType: string;
-  contentEncoding: string;
-  location: string;
-  date: string;
-  etag: string;
+  length = -1;
+  contentType = '';
+  contentEncoding = '';
+  location = '';
+  date = '';
+  etag = '';
 }
 
 /** Both methods may throw to abort the response. */
@@ -65,7 +65,7 @@ export class ResponseParser {
   keepsAlive = false;
   readonly #handler: ResponseHandler;
   #state: State = 'status';
-  #head = newHead();
+  #head = new ResponseHead();
   #isHttp10 = false;
   /** The last header if polls use it, or else empty. It is evaluated once no further line can continue it. */
   #headerName = '';
@@ -231,7 +231,7 @@ export class ResponseParser {
     const { status, length } = this.#head;
     if (status === 101) throw new ResponseError('closed', 'the server switched to another protocol');
     if (status < 200) {
-      this.#head = newHead();
+      this.#head = new ResponseHead();
       this.#isChunked = false;
       this.#state = 'status';
       return;
@@ -254,16 +254,6 @@ export class ResponseParser {
     this.#state = this.#left === 0 ? 'trailers' : 'chunk';
   }
 }
-
-const newHead = (): ResponseHead => ({
-  status: 0,
-  length: -1,
-  contentType: '',
-  contentEncoding: '',
-  location: '',
-  date: '',
-  etag: '',
-});
 
 const malformed = (reason: string): ResponseError => new ResponseError('malformed', reason);
 

@@ -1,4 +1,5 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
+import type { Mutable } from '../../common/mutable.ts';
 
 /** Clients take a while to move: in this time, a cache's traffic makes 63 % of a change. */
 const FOLLOW_MS = 4000;
@@ -30,7 +31,6 @@ export interface CachegroupTraffic {
   readonly possibleBits: number;
 }
 
-type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 type WeightedCache = Mutable<RoutedCache> & { readonly weight: number };
 
 /** Spreads one cachegroup's demand over its available caches. What they cannot carry is lost. */
