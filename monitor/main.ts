@@ -7,6 +7,9 @@ const ignore = (): void => {};
 process.on('SIGHUP', ignore);
 process.on('SIGUSR1', ignore);
 
+/** axios looks at these globals when it loads. That makes Node.js load its `fetch`, which the monitor never uses. */
+const FETCH_GLOBALS = ['fetch', 'FormData', 'Headers', 'Request', 'Response'];
+
 const args = process.argv.slice(2);
 try {
   if (args[0] === 'status') {
@@ -14,6 +17,7 @@ try {
     const { runStatus } = await import('./commands/status/status.ts');
     await runStatus(args.slice(1));
   } else if (!handleHelpAndVersion(MONITOR, args)) {
+    for (const name of FETCH_GLOBALS) Reflect.deleteProperty(globalThis, name);
     const { runMonitor } = await import('./program.ts');
     await runMonitor(args);
   }

@@ -16,18 +16,18 @@ describe('the flags for garbage collection', () => {
   const [countBuffers] = SWITCHES;
   const plain = { execArgv: [], version: 'v24.1.0' };
 
-  it('let the heap grow less when it holds statistics', () => {
-    assert.deepEqual(collectionFlags(true, plain), [countBuffers, '--heap-growing-percent=50']);
-    assert.deepEqual(collectionFlags(false, plain), [countBuffers, '--heap-growing-percent=100']);
+  it('count buffers, and limit the growth of the heap', () => {
+    assert.deepEqual(collectionFlags(50, plain), [countBuffers, '--heap-growing-percent=50']);
+    assert.deepEqual(collectionFlags(100, plain), [countBuffers, '--heap-growing-percent=100']);
   });
 
   it('keep the share that Node.js was started with', () => {
     const execArgv = ['--heap-growing-percent=5'];
-    assert.deepEqual(collectionFlags(true, { ...plain, execArgv }), [countBuffers]);
+    assert.deepEqual(collectionFlags(50, { ...plain, execArgv }), [countBuffers]);
   });
 
   it('leave out what Node.js 22 does not know', () => {
-    assert.deepEqual(collectionFlags(true, { ...plain, version: 'v22.18.0' }), ['--heap-growing-percent=50']);
+    assert.deepEqual(collectionFlags(50, { ...plain, version: 'v22.18.0' }), ['--heap-growing-percent=50']);
   });
 });
 

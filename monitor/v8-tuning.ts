@@ -8,26 +8,29 @@ import { setFlagsFromString } from 'node:v8';
 export const SWITCHES = ['--external-memory-accounted-in-global-limit', '--heap-growing-percent'] as const;
 
 /**
- * Returns the flags to set. A percentage on Node's command line takes precedence.
- *
- * @param hasStatistics histories use most of the memory, so the heap may grow by half instead of doubling
+ * How much the heap may grow between two collections. A small heap is quick to collect, and statistics are too large
+ * to double.
  */
+const GROWTH_PERCENT = { small: 30, large: 100, withStatistics: 50 };
+
+/** Returns the flags to set. A percentage on Node's command line takes precedence. */
 export function collectionFlags(
-  hasStatistics: boolean,
+  percent: number,
   { execArgv, version }: Pick<NodeJS.Process, 'execArgv' | 'version'>,
 ): string[] {
   const [countBuffers, growth] = SWITCHES;
   // Node.js 22 does not have this flag, and would print an error.
   const flags: string[] = isNode24(version) ? [countBuffers] : [];
   if (!execArgv.some((flag) => flag.replaceAll('_', '-').startsWith(growth))) {
-    flags.push(`${growth}=${hasStatistics ? 50 : 100}`);
+    flags.push(`${growth}=${percent}`);
   }
   return flags;
 }
 
 /** Tunes the garbage collector and the compiler at startup. */
 export function tuneV8(hasStatistics: boolean): void {
-  for (const flag of collectionFlags(hasStatistics, process)) setFlagsFromString(flag);
+  for (const flag of collectionFlags(GROWTH_PERCENT[hasStatistics ? 'withStatistics' : 'small'], process))
+    setFlagsFromString(flag);
   if (!hasStatistics) for (const flag of sizeFlags('small', process)) setFlagsFromString(flag);
 }
 
@@ -50,8 +53,10 @@ const SMALL_MONITOR = 500;
 
 /** Returns to V8's defaults, if the monitor has much to do. */
 export function growIfLarge(polledCaches: number, hasStatistics: boolean): void {
-  if (hasStatistics || polledCaches > SMALL_MONITOR)
-    for (const flag of sizeFlags('large', process)) setFlagsFromString(flag);
+  if (!hasStatistics && polledCaches <= SMALL_MONITOR) return;
+  const percent = GROWTH_PERCENT[hasStatistics ? 'withStatistics' : 'large'];
+  for (const flag of [...collectionFlags(percent, process), ...sizeFlags('large', process)])
+    setFlagsFromString(flag);
 }
 
 /** The delay of the collection, so that several changes in a row cause only one. */

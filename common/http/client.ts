@@ -1,8 +1,8 @@
 import type { ConnectionOptions } from 'node:tls';
-import { Agent, type Dispatcher } from 'undici';
 import { isConnectionDropped } from './connections.ts';
 import { hostNames, hostOf } from './host-names.ts';
 import { trustContext } from './trust.ts';
+import { type ResponseData, type UndiciAgent, undiciAgent } from './undici-agent.ts';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
@@ -44,11 +44,11 @@ export interface HttpRequest extends RequestOptions {
 }
 
 /** The caller must read or destroy the body, or the connection stays busy. */
-export type HttpResponse = Pick<Dispatcher.ResponseData, 'statusCode' | 'headers' | 'body'>;
+export type HttpResponse = Pick<ResponseData, 'statusCode' | 'headers' | 'body'>;
 
 /** The connections to one server. */
 interface Server {
-  readonly agent: Agent;
+  readonly agent: UndiciAgent;
   readonly host: string;
   /** The value of `hostNames.trackMoves` for these connections. */
   readonly moves: number;
@@ -68,7 +68,7 @@ export class HttpClient {
   /** Keyed by origin. */
   readonly #servers = new Map<string, Server>();
   /** Replaced agents whose last requests are still running. */
-  readonly #draining = new Set<Agent>();
+  readonly #draining = new Set<UndiciAgent>();
   #isClosed = false;
 
   constructor(options: HttpClientOptions = {}) {
@@ -142,8 +142,8 @@ export class HttpClient {
   }
 }
 
-function newAgent(origin: string, options: HttpClientOptions): Agent {
-  return new Agent({
+function newAgent(origin: string, options: HttpClientOptions): UndiciAgent {
+  return undiciAgent({
     allowH2: false,
     pipelining: 1,
     connect: {

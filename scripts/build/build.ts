@@ -12,6 +12,7 @@ import { SCHEMAS_FOLDER } from '../../monitor/serve/api-description.ts';
 import { browserName, browserScript } from '../../monitor/serve/http/browser-script.ts';
 import { builtInFiles } from '../../monitor/serve/http/static-pages.ts';
 import { projectRoot } from '../project-files.ts';
+import { leanBundle } from './lean-bundle.ts';
 import { licencesOf } from './licences.ts';
 import { commandFile, commands, type ProgramName, programs, workers } from './programs.ts';
 
@@ -69,9 +70,14 @@ async function bundle(
     cwd: projectRoot,
     input: Object.fromEntries([...wanted, ...workers].map((name) => [name, `${name}.ts`])),
     platform: 'node',
+    plugins: [leanBundle],
     transform: { target: `node${engine}` },
   });
-  const { output } = await bundled.write({ dir: target, chunkFileNames: `${SHARED}/[name]-[hash].js` });
+  const { output } = await bundled.write({
+    dir: target,
+    chunkFileNames: `${SHARED}/[name]-[hash].js`,
+    comments: false,
+  });
   await bundled.close();
   const modules = output.flatMap((chunk) => (chunk.type === 'chunk' ? chunk.moduleIds : []));
   const folders = modules.map((file) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0]);

@@ -18,8 +18,8 @@ import {
   runJob,
 } from './document-jobs.ts';
 
-/** Decoding this much takes about 15 ms, which is less than starting a thread. */
-export const MAX_INLINE_BYTES = 512 * 1024;
+/** Decoding this much takes about 60 ms, which is less than starting a thread. */
+export const MAX_INLINE_BYTES = 2 * 2 ** 20;
 
 /** The worker thread failed. The document may be fine, so it is worth another attempt. */
 export class WorkerError extends Error {
@@ -63,7 +63,7 @@ const documentOf = ({ buffer, byteOffset, length }: Uint8Array): Promise<Gzipped
 
 /** Turns the text of a CDN file into the two documents of a snapshot. YAML is much slower to read than JSON. */
 export const loadTranslation = async (text: string, options: TranslationOptions): Promise<Translation> =>
-  run({ kind: 'cdnFile', ...options }, await GzippedDocument.of(Buffer.from(text)), MAX_INLINE_BYTES / 16);
+  run({ kind: 'cdnFile', ...options }, await GzippedDocument.of(Buffer.from(text)), MAX_INLINE_BYTES / 64);
 
 async function run<Job extends DocumentJob>(
   job: Job,

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import perfHooks from 'node:perf_hooks';
 import { describe, it } from 'node:test';
 import { cachegroupName } from '../../../common/ids.ts';
 import { reportTime } from '../../../common/testing/timings.ts';
@@ -32,6 +33,18 @@ describe('a scrape', () => {
       (await registry.collect()).find(({ name }) => name === 'nodejs_eventloop_lag_mean_seconds');
     const [first, second] = await Promise.all([lagOf(), lagOf()]);
     assert.ok(first !== undefined && first === second);
+  });
+
+  it('does not count the time between two samples as lag', async (t) => {
+    const histogram = { min: 101e6, max: 350e6, mean: 110e6, stddev: 4e6, percentile: () => 120e6 };
+    t.mock.method(perfHooks, 'monitorEventLoopDelay', () => ({ ...histogram, enable() {}, reset() {} }));
+    const metrics = await registryOf(monitorOf().readState).collect();
+    const lagsMs = ['min', 'max', 'mean', 'stddev', 'p99'].map((kind) => {
+      const { values = [] } =
+        metrics.find(({ name }) => name === `nodejs_eventloop_lag_${kind}_seconds`) ?? {};
+      return Math.round(1000 * Number([...values][0]?.value));
+    });
+    assert.deepEqual(lagsMs, [1, 250, 10, 4, 20]);
   });
 
   it('reads the state of the monitor only when its body is built', async () => {

@@ -26,6 +26,12 @@ export interface MetricsSource {
  */
 const SHARED_MS = 250;
 
+/** The time between two samples of the event loop's lag. Each one wakes the process up. */
+const LAG_SAMPLE_MS = 100;
+
+/** prom-client includes the time between the samples in these metrics. */
+const SAMPLED_LAG = /^nodejs_eventloop_lag_(min|max|mean|p\d+)_seconds$/;
+
 /** The metrics of a monitor and of its process, collected for each request. */
 export class MetricsRegistry {
   readonly #source: MetricsSource;
@@ -91,7 +97,7 @@ function collectedMetric({ name, type, help, values }: LibraryMetric): Collected
   // Histogram values have a `metricName`, which the library's type lacks.
   const samples = values.map((each: LibraryMetric['values'][number] & { metricName?: string }) => ({
     labels: each.labels as MetricValue['labels'],
-    value: each.value,
+    value: SAMPLED_LAG.test(name) ? Math.max(0, each.value - LAG_SAMPLE_MS / 1000) : each.value,
     suffix: (each.metricName ?? name).slice(name.length),
   }));
   return { name, type: String(type), help, values: samples };
@@ -171,7 +177,7 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
  */
 function processMetrics(): Registry {
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: LAG_SAMPLE_MS });
   const openFiles = registry.getSingleMetric('process_open_fds');
   if (openFiles instanceof Gauge) Object.assign(openFiles, { collect: () => countOpenFiles(openFiles) });
   return registry;
