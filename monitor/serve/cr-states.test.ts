@@ -113,6 +113,20 @@ describe('CrStates', () => {
     );
   });
 
+  it('leaves the previous body as it is, because it may still be on its way', () => {
+    const caches = ['edge-1', 'edge-2', 'edge-3'].map((name) => ({
+      monitored: { name: cacheName(name) },
+      verdict: null,
+      lastPollMs: T,
+    }));
+    const view = { sorted: caches, deliveryServices: { sorted: [], isAvailable: () => true } };
+    const writer = new CrStatesWriter(view);
+    const first = writer.write();
+    const text = String(first);
+    for (const cache of caches) cache.lastPollMs += 1000;
+    assert.deepEqual([String(writer.write()), String(first)], [text.replaceAll(':06.', ':07.'), text]);
+  });
+
   it('encodes names, reasons and delivery services as UTF-8, also after the next poll', () => {
     const states = statesOf({ caches: [cacheServer('kant-é')], deliveryServices: ['動画'] });
     const writer = new CrStatesWriter(states.combined);

@@ -29,26 +29,27 @@ export interface CrStatesView {
   readonly staysForPeers?: () => readonly Stay[];
 }
 
-/** A string with one character for each UTF-8 byte. It is quick to encode, and its length is its size. */
-type ByteString = string;
-
-const byteString = (text: string): ByteString => Buffer.from(text).toString('latin1');
-
+const START = '{"caches":{';
 const TIME_KEY = '"lastPoll":"';
+const ENTRY_END = '"}';
 const NEVER_POLLED = Number.NEGATIVE_INFINITY;
 
-/** Entries are joined in batches, which is quicker than building one string of several megabytes. */
-const BATCH_SIZE = 256;
+/** Every time has this length, except that of a cache that was never polled. */
+const TIME_LENGTH = rfc3339(0).length;
 
-/** Writes `/publish/CrStates`. It keeps the text of each entry, and rebuilds only those that have changed. */
+/** Bytes of the previous document, or a new text. */
+type Part = { readonly start: number; end: number } | Buffer;
+
+/** Writes `/publish/CrStates`. It copies the previous document, and rewrites only the entries and times that have changed. */
 export class CrStatesWriter {
   readonly #view: CrStatesView;
   readonly #hasFindings: boolean;
-  readonly #texts: ByteString[] = [];
-  // The values that each text was built from. Parallel arrays are twice as quick to compare as objects.
+  #document: Buffer = Buffer.from(START);
+  // The values behind each entry, and where it ends. Parallel arrays are twice as quick to compare as objects.
   readonly #names: string[] = [];
   readonly #verdicts: (Verdict | null)[] = [];
   readonly #timesMs: number[] = [];
+  readonly #ends: number[] = [];
 
   constructor(view: CrStatesView, hasFindings = false) {
     this.#view = view;
@@ -57,54 +58,101 @@ export class CrStatesWriter {
 
   /** Returns the current document in a new buffer, so the previous one can still be sent. */
   write(): Buffer {
-    const { sorted, deliveryServices } = this.#view;
-    const parts = ['{"caches":{'];
-    for (let start = 0; start < sorted.length; start += BATCH_SIZE) parts.push(this.#batchAt(start, sorted));
-    for (const kept of [this.#texts, this.#names, this.#verdicts, this.#timesMs]) kept.length = sorted.length;
+    const { sorted } = this.#view;
+    try {
+      const parts = [...this.#entries(sorted), this.#end()];
+      const previous = this.#document;
+      this.#document = Buffer.concat(
+        parts.map((part) => (Buffer.isBuffer(part) ? part : previous.subarray(part.start, part.end))),
+      );
+    } catch (error) {
+      // The entries no longer describe the previous document.
+      this.#names.length = 0;
+      throw error;
+    }
+    this.#writeTimes(sorted);
+    return this.#document;
+  }
+
+  /** Returns the document up to the end of the last cache. Entries that are copied still have their old times. */
+  #entries(sorted: readonly PublishedCache[]): readonly Part[] {
+    const parts: Part[] = [];
+    let copied = { start: 0, end: START.length };
+    let [oldStart, end] = [START.length, START.length];
+    for (let index = 0; index < sorted.length; index++) {
+      const cache = sorted[index] as PublishedCache;
+      const oldEnd = this.#ends[index] ?? oldStart;
+      if (this.#isCurrent(index, cache)) {
+        copied.end = oldEnd;
+        end += oldEnd - oldStart;
+      } else {
+        const entry = this.#newEntry(index, cache);
+        if (copied.end > copied.start) parts.push(copied);
+        parts.push(entry);
+        copied = { start: oldEnd, end: oldEnd };
+        end += entry.length;
+      }
+      this.#ends[index] = end;
+      oldStart = oldEnd;
+    }
+    for (const kept of [this.#names, this.#verdicts, this.#timesMs, this.#ends]) kept.length = sorted.length;
+    parts.push(copied);
+    return parts;
+  }
+
+  /** Returns true if an entry needs at most a new time of the same length. */
+  #isCurrent(index: number, { monitored, verdict, lastPollMs }: PublishedCache): boolean {
+    return (
+      this.#names[index] === monitored.name &&
+      this.#verdicts[index] === verdict &&
+      (this.#timesMs[index] === NEVER_POLLED) === (lastPollMs === null)
+    );
+  }
+
+  #newEntry(index: number, cache: PublishedCache): Buffer {
+    this.#names[index] = cache.monitored.name;
+    this.#verdicts[index] = cache.verdict;
+    this.#timesMs[index] = cache.lastPollMs ?? NEVER_POLLED;
+    return Buffer.from(
+      headOf(cache, index, this.#hasFindings) + TIME_KEY + rfc3339(cache.lastPollMs) + ENTRY_END,
+    );
+  }
+
+  #writeTimes(sorted: readonly PublishedCache[]): void {
+    // The caches of another group's summary have the same time.
+    let [lastMs, lastAt] = [NEVER_POLLED, 0];
+    const document = this.#document;
+    for (let index = 0; index < sorted.length; index++) {
+      const timeMs = sorted[index]?.lastPollMs ?? NEVER_POLLED;
+      if (timeMs === this.#timesMs[index]) continue;
+      const at = (this.#ends[index] ?? 0) - ENTRY_END.length - TIME_LENGTH;
+      if (timeMs === lastMs) document.copyWithin(at, lastAt, lastAt + TIME_LENGTH);
+      else document.write(rfc3339(timeMs), at, 'latin1');
+      this.#timesMs[index] = lastMs = timeMs;
+      lastAt = at;
+    }
+  }
+
+  #end(): Buffer {
+    const { deliveryServices, staysForPeers } = this.#view;
     const services = deliveryServices.sorted.map(
       (id) =>
         `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
     );
-    const stays = this.#view.staysForPeers?.() ?? [];
+    const stays = staysForPeers?.() ?? [];
     const end = stays.length === 0 ? '}' : `,"stays":${JSON.stringify(stays)}}`;
-    parts.push(byteString(`},"deliveryServices":{${services.join(',')}}${end}`));
-    return encode(parts);
-  }
-
-  /** Returns the current text of the batch of caches that begins at `start`. */
-  #batchAt(start: number, sorted: readonly PublishedCache[]): ByteString {
-    const end = Math.min(start + BATCH_SIZE, sorted.length);
-    for (let index = start; index < end; index++) {
-      const cache = sorted[index] as PublishedCache;
-      const hasSameHead =
-        this.#names[index] === cache.monitored.name && this.#verdicts[index] === cache.verdict;
-      if (!hasSameHead || this.#timesMs[index] !== (cache.lastPollMs ?? NEVER_POLLED))
-        this.#rebuild(index, cache, hasSameHead);
-    }
-    return this.#texts.slice(start, end).join('');
-  }
-
-  #rebuild(index: number, cache: PublishedCache, hasSameHead: boolean): void {
-    const text = this.#texts[index] ?? '';
-    const head = hasSameHead
-      ? text.slice(0, text.lastIndexOf(TIME_KEY))
-      : headOf(cache, index, this.#hasFindings);
-    // `join` returns a flat string, which is quicker to copy than the result of a template.
-    this.#texts[index] = [head, TIME_KEY, rfc3339(cache.lastPollMs), '"}'].join('');
-    this.#names[index] = cache.monitored.name;
-    this.#verdicts[index] = cache.verdict;
-    this.#timesMs[index] = cache.lastPollMs ?? NEVER_POLLED;
+    return Buffer.from(`},"deliveryServices":{${services.join(',')}}${end}`);
   }
 }
 
 /** Returns the part of an entry before its poll time. */
-function headOf({ monitored, verdict }: PublishedCache, index: number, hasFindings: boolean): ByteString {
+function headOf({ monitored, verdict }: PublishedCache, index: number, hasFindings: boolean): string {
   const { isAvailable, ipv4Available, ipv6Available, cause } = verdict ?? DOWN;
   const status = statusText(verdict);
   const key = `${index === 0 ? '' : ','}${htmlSafeString(monitored.name)}`;
   const flags = `"isAvailable":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
   const findings = hasFindings && cause !== HEALTHY && status !== '' ? findingsText(cause) : '';
-  return byteString(`${key}:{${flags},"status":${htmlSafeString(status)},${findings}`);
+  return `${key}:{${flags},"status":${htmlSafeString(status)},${findings}`;
 }
 
 /** Sends only the facts that the text has too, so that current and older peers decide alike. */
@@ -114,12 +162,4 @@ function findingsText(cause: Cause): string {
   const rounded = hold && { ...hold, untilMs: Math.round(hold.untilMs / 1000) * 1000 };
   const sent: SentFindings = { ...facts, hold: rounded, cause: explain(cause) };
   return `"findings":${JSON.stringify(sent)},`;
-}
-
-/** Writes the parts straight into one buffer, which saves a copy of the whole document. */
-function encode(parts: readonly ByteString[]): Buffer {
-  const document = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0));
-  let end = 0;
-  for (const part of parts) end += document.write(part, end, 'latin1');
-  return document;
 }
