@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { ErrorOutliers } from './error-outliers.ts';
 import { firstOf, ProtectedCdn } from './testing/protected-cdn.ts';
 
 const outliers = ({ caches, first }: ProtectedCdn) =>
@@ -14,6 +15,18 @@ describe('a cache with far more 5xx than its cachegroup', () => {
     const { share, typicalShare } = cdn.first.outliers.get(cacheName('a0')) ?? {};
     assert.deepEqual([share, typicalShare], [0.5, 0.01]);
     assert.deepEqual(outliers(cdn.set(['a0'], { errorShare: 0 }).run(10)), []);
+  });
+
+  it('stays found between its turns, if other monitors poll thousands of caches', () => {
+    const cdn = new ProtectedCdn({ cachegroups: { a: 8, b: 2500 } }).set(['a0'], { errorShare: 0.5 });
+    const remote = new ErrorOutliers({ polledLocally: [], eject() {}, endHold() {}, forgetErrors() {} });
+    let found = '';
+    const review = (): void => {
+      remote.review(cdn.first.combined.sorted, cdn.nowMs, cdn.nowMs);
+      found += remote.get(cacheName('a0')) === null ? '-' : 'x';
+    };
+    cdn.run(18, review).set(['a0'], { errorShare: 0 }).run(12, review);
+    assert.match(found, /^-+x{4,}-+$/);
   });
 });
 

@@ -49,14 +49,18 @@ const RESERVED_MS = 60_000;
 /** Call `review` this often. */
 export const REVIEW_MS = 1000;
 
-type States = Pick<CacheStates, 'eject' | 'endHold' | 'forgetErrors'>;
+/** A review compares about this many caches that other monitors poll. The others wait for their turn. */
+const MAX_OTHER_CACHES = 2500;
+
+type States = Pick<CacheStates, 'polledLocally' | 'eject' | 'endHold' | 'forgetErrors'>;
 
 export class ErrorOutliers {
   readonly #states: States;
   #suspects: ReadonlyMap<CacheName, Suspect> = new Map();
   readonly #ejections = new WeakMap<CombinedCache, Ejection>();
+  #reviews = 0;
   #caches: readonly CombinedCache[] = [];
-  #cachegroups: readonly (readonly CombinedCache[])[] = [];
+  #cachegroups: ReadonlyMap<CachegroupName, readonly CombinedCache[]> = new Map();
 
   constructor(states: States) {
     this.#states = states;
@@ -70,10 +74,14 @@ export class ErrorOutliers {
 
   /** Compares the caches of each cachegroup. `wallMs` is the same moment as `nowMs`, in ms since the epoch. */
   review(caches: readonly CombinedCache[], nowMs: number, wallMs: number): void {
-    if (caches !== this.#caches) this.#cachegroups = reportedByCachegroup(caches);
+    const isNew = caches !== this.#caches;
+    if (isNew) this.#cachegroups = reportedByCachegroup(caches);
     this.#caches = caches;
-    const all = new Map<CacheName, Suspect>();
-    for (const cachegroup of this.#cachegroups) {
+    const due = isNew ? this.#cachegroups : this.#dueCachegroups();
+    const all = new Map(
+      isNew ? [] : [...this.#suspects].filter(([, { cache }]) => !due.has(cachegroupOf(cache))),
+    );
+    for (const cachegroup of due.values()) {
       const suspects = this.#suspectsIn(cachegroup, nowMs);
       for (const suspect of suspects) all.set(suspect.cache.monitored.name, suspect);
       if (cachegroup.every((cache) => limitOf(cache) === 0)) continue;
@@ -86,6 +94,15 @@ export class ErrorOutliers {
         if (nowMs - silentMs >= CONFIRM_MS) this.#states.endHold(cache.monitored.name, 'errors', wallMs);
     }
     this.#suspects = all;
+  }
+
+  /** Those with caches that this monitor polls are always due. */
+  #dueCachegroups(): ReadonlyMap<CachegroupName, readonly CombinedCache[]> {
+    const { polledLocally } = this.#states;
+    const turns = Math.ceil((this.#caches.length - polledLocally.length) / MAX_OTHER_CACHES);
+    if (turns <= 1) return this.#cachegroups;
+    const [own, turn] = [new Set(polledLocally.map(cachegroupOf)), this.#reviews++ % turns];
+    return new Map([...this.#cachegroups].filter(([name], at) => at % turns === turn || own.has(name)));
   }
 
   #ejectionsIn(cachegroup: readonly CombinedCache[], nowMs: number, wallMs: number): readonly Ejection[] {
@@ -182,11 +199,16 @@ function worstFirst<One extends Suspect | Ejection>(suspects: readonly One[]): r
   );
 }
 
-function reportedByCachegroup(caches: readonly CombinedCache[]): readonly (readonly CombinedCache[])[] {
+const cachegroupOf = ({ monitored }: Pick<CombinedCache, 'monitored'>): CachegroupName =>
+  monitored.server.cachegroup;
+
+function reportedByCachegroup(
+  caches: readonly CombinedCache[],
+): ReadonlyMap<CachegroupName, CombinedCache[]> {
   const cachegroups = new Map<CachegroupName, CombinedCache[]>();
   for (const cache of caches) {
     const { status, server } = cache.monitored;
     if (status === 'REPORTED') getOrCreate(cachegroups, server.cachegroup, () => []).push(cache);
   }
-  return [...cachegroups.values()];
+  return cachegroups;
 }

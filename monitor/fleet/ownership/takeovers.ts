@@ -104,7 +104,9 @@ export class Takeovers {
     this.#neglectedMs = new Map();
     // All other caches answer their owner.
     const notable = Map.groupBy(caches.notable, ({ cachegroup }) => cachegroup);
+    const mayBeAbsent = this.silentGroups.size > 0 || sites != null;
     for (const cachegroup of caches.byCachegroup.keys()) {
+      if (!mayBeAbsent && !notable.has(cachegroup)) continue;
       const owners = responsibility.ownersOf(cachegroup);
       const isOwner = ({ group, name }: Observer, cache: CacheName): boolean =>
         owners.includes(group) &&

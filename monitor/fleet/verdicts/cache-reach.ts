@@ -22,15 +22,16 @@ export const showsReach = (
   outcome.kind === 'sample' &&
   computedThresholds.every((one) => one.stat !== 'queryTime' || violation(one, durationMs - pathMs) === null);
 
-/** One answer is enough for a cache, so that flapping caches do not delay a rollout. It visits every cache. */
+/** One answer is enough for a cache, so that flapping caches do not delay a rollout. */
 export function cacheReach({ caches, self }: Pick<Knowledge, 'caches' | 'self'>): CacheReach {
   const counts = { answering: 0, unanswered: 0, missed: 0 };
   const missedBy = new Set<Observer>();
   const [reached, missed] = [new Set<CachegroupName>(), new Set<CachegroupName>()];
   let [firstUnanswered, firstMissed]: (Address | undefined)[] = [];
-  let isBlind = true;
-  for (const { state, addresses, families, cachegroup } of caches.all) {
-    isBlind &&= !addresses.some(({ observations }) => observations.some(isAnswer));
+  const { records } = caches.layout;
+  const isBlind = !records.some(({ addresses }) => addresses.some((one) => one.observations.some(isAnswer)));
+  // The caches that this monitor polls are in no block.
+  for (const { state, addresses, families, cachegroup } of records) {
     if (!isPolledLocally(state) || state.phase === 'unpollable' || state.monitored.status !== 'REPORTED')
       continue;
     if (state.polls.health.isAnswering) counts.answering++;

@@ -66,7 +66,7 @@ export class FleetNews {
       }
     }
     // All blocks that have to end do so first. Otherwise only the first cache of one would be due for a review.
-    const summaries = (!isFirstHand && news.summaries) || [];
+    const summaries = isFirstHand ? [] : (news.summaries ?? []);
     const recordsOf = ({ runs, family, observation }: Summarized): readonly ObservedCache[] =>
       caches.layout.recordsIn(runs, (block) => block.isRenewedBy(family, observation));
     for (const summary of summaries) recordsOf(summary);

@@ -38,6 +38,7 @@ export class Probes {
   readonly #testedMs = new Map<CachegroupName | null, number>();
   /** Each path goes through its caches in turn, so that one with a firewall cannot get all the probes. */
   readonly #nextIndexes = new Map<string, number>();
+  #targets: readonly { key: string; family: Family; members: readonly ObservedCache[] }[] = [];
   #turn: number;
 
   constructor(known: Knowledge) {
@@ -46,9 +47,12 @@ export class Probes {
     this.#turn = stableHash(known.self.name);
   }
 
-  /** Forgets the cachegroups that have left the CDN. */
-  prune(): void {
+  /** Follows the cachegroups of a new config. */
+  configure(): void {
     const { byCachegroup } = this.#known.caches;
+    this.#targets = [...byCachegroup].flatMap(([cachegroup, members]) =>
+      FAMILIES.map((family) => ({ key: pathKey(family, cachegroup), family, members })),
+    );
     const paths = { has: (key: string) => byCachegroup.has(cachegroupOf(key)) };
     keepOnly(this.#paths, paths);
     keepOnly(this.#nextIndexes, paths);
@@ -61,18 +65,15 @@ export class Probes {
       network.hearsNoGroup(nowMs) &&
       [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
     let started = 0;
-    for (const [cachegroup, members] of caches.byCachegroup) {
-      for (const family of FAMILIES) {
-        const key = pathKey(family, cachegroup);
-        const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
-        const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
-        const isQuick = failingMs === null ? needsProof : failures <= QUICK_PROBES;
-        const dueMs = isQuick
-          ? startedMs + stretch * config.intervalMs
-          : Math.max(startedMs, answeredMs) + stretch * PROBE_INTERVAL_MS;
-        if (nowMs < dueMs || started >= MAX_PROBES_PER_TICK / stretch) continue;
-        if (this.#probePath(members, family, nowMs)) started++;
-      }
+    for (const { key, family, members } of this.#targets) {
+      const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
+      const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
+      const isQuick = failingMs === null ? needsProof : failures <= QUICK_PROBES;
+      const dueMs = isQuick
+        ? startedMs + stretch * config.intervalMs
+        : Math.max(startedMs, answeredMs) + stretch * PROBE_INTERVAL_MS;
+      if (nowMs < dueMs || started >= MAX_PROBES_PER_TICK / stretch) continue;
+      if (this.#probePath(members, family, nowMs)) started++;
     }
     if (network.isQuiet(nowMs) && this.#claimTest(null, NEVER, config.intervalMs)) this.#probeAny(null);
   }

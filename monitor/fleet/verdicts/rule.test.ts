@@ -250,14 +250,14 @@ function published(
     ...{ name: monitored.name, cachegroup: cachegroupName('lima'), state: { monitored } as CacheState },
     ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0, block: null },
   };
-  const address = newAddress(cache, family, NOW);
-  Object.assign(address, {
+  const address = {
+    ...newAddress(cache, family, NOW),
     observations,
     own: observations.find(({ observer }) => observer === self) ?? null,
     decision: decide(facts),
     lostPaths: observations.filter(({ result, isScheduled }) => result === 'failed' && isScheduled),
-  });
-  return addressVerdict(address, facts.usesSecondOpinions);
+  };
+  return addressVerdict(address as Address, facts.usesSecondOpinions);
 }
 
 describe('the published status', () => {

@@ -94,7 +94,6 @@ export class StateMachine {
         for (const news of input.news) this.#news.mergeMonitor(news);
         return;
       case 'reported':
-        return this.#news.merge(input);
       case 'observed':
         return this.#news.merge(input);
       default:
@@ -114,7 +113,7 @@ export class StateMachine {
     caches.apply(surroundings.states.sorted, polling, nowMs);
     network.followCachegroups();
     observers.prune(caches.byCachegroup, nowMs);
-    this.#probes.prune();
+    this.#probes.configure();
     this.#reviews.reset();
   }
 
