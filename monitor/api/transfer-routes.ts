@@ -199,7 +199,13 @@ export const transferRoutes: readonly RouteDescription[] = [
     path: HISTORY_ROUTE,
     id: 'getHistory',
     summary: 'The whole history, for a monitor that has just started',
-    parameters: [query('after', 'Leaves out what had ended by this time, in ms since 1970.', integer())],
+    parameters: [
+      query('after', 'Leaves out what had ended by this time, in ms since 1970.', integer()),
+      query(
+        'missing',
+        'Two such times, as `FROM-TO`. A monitor that has watched none of that time, and still has a gap itself, sends an empty history.',
+      ),
+    ],
     body: lines(
       named(
         'HistoryLine',

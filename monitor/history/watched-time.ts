@@ -55,6 +55,12 @@ export class WatchedTime {
     return gaps.filter(([, toMs]) => toMs <= nowMs);
   }
 
+  /** Returns the time before the period that includes `timeMs`, back to the previous period or to 0. */
+  gapBefore(timeMs: number): Period {
+    const at = this.#periods.findLastIndex(([fromMs]) => fromMs <= timeMs);
+    return [this.#periods[at - 1]?.[1] ?? 0, this.#periods[at]?.[0] ?? timeMs];
+  }
+
   /** Returns the end of the last period that has begun, but no time after now. It is 0 without periods. */
   endBefore(nowMs: number): number {
     const last = this.#periods.findLast(([fromMs]) => fromMs <= nowMs) ?? this.#periods[0];

@@ -59,7 +59,9 @@ export class HistoryService {
       answer: ({ query }) => {
         const after = query.get('after')?.[0] ?? '';
         if (!/^\d*$/.test(after)) return textError(400, '"after" must be a time in ms since 1970');
-        const body = { pieces: this.#keeper.lines(Number(after)) };
+        const [, fromMs, toMs] = /^(\d+)-(\d+)$/.exec(query.get('missing')?.[0] ?? '') ?? [];
+        const missing = fromMs === undefined ? null : ([Number(fromMs), Number(toMs)] as const);
+        const body = { pieces: this.#keeper.lines(Number(after), missing) };
         return { status: 200, contentType: 'application/x-ndjson', body, isPaced: true };
       },
     };

@@ -11,6 +11,8 @@ import {
 import type { RequestListener } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { text as textOf } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { cachegroupName, groupName, monitorName } from '../../../common/ids.ts';
@@ -35,11 +37,13 @@ async function keeperOf(
   backupFile: string,
   others: readonly RequestListener[] = [],
 ) {
-  const asked: string[] = [];
+  const [asked, missing]: [string[], string[]] = [[], []];
   const groups = await Promise.all(
     others.map(async (answer, at) => {
       const { port } = await httpServer(t, (request, response) => {
-        asked.push(`${at} ${request.url}`);
+        const [route, range = ''] = String(request.url).split('&missing=');
+        asked.push(`${at} ${route}`);
+        missing.push(range);
         answer(request, response);
       });
       const member = { name: monitorName(`tm-${at}`), host: '127.0.0.1', port, self: false, live: true };
@@ -62,7 +66,13 @@ async function keeperOf(
     isTrafficOpsReachable: () => true,
     isShortOfCpu: () => cpu.isShort,
   });
-  return { keeper, asked, cpu, warnings: () => log.lines.filter((line) => /^(warning|error)/i.test(line)) };
+  return {
+    keeper,
+    asked,
+    missing,
+    cpu,
+    warnings: () => log.lines.filter((line) => /^(warning|error)/i.test(line)),
+  };
 }
 
 function historyOf(tm = veteran()): string {
@@ -157,9 +167,20 @@ describe('other monitors', () => {
   it('are asked once, nearest first, and only for what the file lacks', async (t) => {
     const [backup, tm] = [backupIn(t), started(300, 'up')];
     writeFileSync(`${backup}.history`, gzipSync(veteran().lines().join('')));
-    const { keeper, asked } = await keeperOf(t, tm, backup, [answering(historyOf()), answering(historyOf())]);
+    const others = [answering(historyOf()), answering(historyOf())];
+    const { keeper, asked, missing } = await keeperOf(t, tm, backup, others);
     for (const nowMs of [0, 60_000]) await keeper.tick(nowMs);
     assert.deepEqual([asked, tm.changes()], [[`0 /api/history?after=${START_MS + 130_000}`], OUTAGE]);
+    assert.deepEqual(missing, [`${START_MS + 130_000}-${START_MS + 301_000}`]);
+  });
+
+  it('that are starting too send their history only if it has some of the missing time', async (t) => {
+    const tm = started(300, 'up');
+    tm.until(400);
+    const { keeper } = await keeperOf(t, tm, '');
+    const sendsFor = async (second: number): Promise<boolean> =>
+      (await textOf(Readable.from(keeper.lines(0, [0, START_MS + 1000 * second])))).includes('edge-1');
+    assert.deepEqual([await sendsFor(290), await sendsFor(310)], [false, true]);
   });
 
   it('that are older, fail or are starting themselves do not end the search', async (t) => {

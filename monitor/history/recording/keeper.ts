@@ -9,9 +9,9 @@ import { isUnknownRoute, StatusError } from '../../fleet/links/monitor-client.ts
 import { monitorUrl } from '../../fleet/links/peer-targets.ts';
 import type { GroupsView, GroupView } from '../../peers/groups-view.ts';
 import { dateText } from '../causes/texts.ts';
-import { type Caches, type CdnHistory, OVERLAP_MS } from '../cdn-history.ts';
+import { type Caches, type CdnHistory, type HistoryData, OVERLAP_MS } from '../cdn-history.ts';
 import { HistoryReader, historyLines, NoHistoryError } from '../history-format.ts';
-import { WatchedTime } from '../watched-time.ts';
+import { type Period, WatchedTime } from '../watched-time.ts';
 import { readHistoryFile, writeHistoryFile } from './history-file.ts';
 
 /** The file is read when the monitor is ready, so that it takes no time from the start, or after this long. */
@@ -31,6 +31,11 @@ const MAX_SILENCE_MS = 15_000;
 
 /** How far another monitor's clock may be ahead. */
 const CLOCK_SLACK_MS = 60_000;
+
+const NO_DATA: HistoryData = {
+  ...{ watched: [], states: [], changes: [], cacheChanges: [], omitted: new Map() },
+  ...{ points: [], weekPoints: [], hours: [], samples: [] },
+};
 
 export interface KeeperOptions {
   readonly history: CdnHistory;
@@ -106,11 +111,18 @@ export class HistoryKeeper {
       await this.#save(nowMs);
   }
 
-  /** Writes the history, or only what is newer than `afterMs`. */
-  async *lines(afterMs = 0): AsyncGenerator<string | Buffer> {
+  /**
+   * Writes the history, or only what is newer than `afterMs`.
+   *
+   * @param missing the time that the reader lacks. Monitors that start together have nothing for each other.
+   */
+  async *lines(afterMs = 0, missing: Period | null = null): AsyncGenerator<string | Buffer> {
     const { history, caches, cdn, self, now } = this.#options;
     const head = { cdn: cdn() ?? '', monitor: self(), isComplete: !this.#gap };
-    const data = await this.#slicer.run(history.data(caches, now()));
+    const fills = ([fromMs, toMs]: Period): boolean =>
+      history.watched.periods.some(([a, b]) => a < toMs && b > fromMs);
+    const isUseful = head.isComplete || missing === null || fills(missing);
+    const data = isUseful ? await this.#slicer.run(history.data(caches, now())) : NO_DATA;
     yield* withPauses(historyLines(head, data, afterMs));
   }
 
@@ -191,7 +203,8 @@ export class HistoryKeeper {
         AbortSignal.timeout(MAX_TRANSFER_MS),
       ]);
       try {
-        const address = `${url}${HISTORY_ROUTE}?after=${Math.trunc(gap.fromMs)}`;
+        const missing = history.watched.gapBefore(gapEndMs).map(Math.trunc).join('-');
+        const address = `${url}${HISTORY_ROUTE}?after=${Math.trunc(gap.fromMs)}&missing=${missing}`;
         const { isComplete, watched } = await this.#inherit(
           links.client.lines(address, signal, { timeoutMs: MAX_SILENCE_MS, keepAlive: false }),
         );
@@ -232,7 +245,8 @@ export class HistoryKeeper {
     });
     for await (const line of lines) await this.#slicer.run(oneStep(() => reader.read(line)));
     const { head, data } = reader.end();
-    await this.#slicer.run(history.inherit(data, caches, now(), isEarlierRun));
+    if (isEarlierRun || data.watched.length > 0)
+      await this.#slicer.run(history.inherit(data, caches, now(), isEarlierRun));
     history.logRecoveries(working(self, groups(), isTrafficOpsReachable()), now());
     return { isComplete: head.isComplete, watched: new WatchedTime(data.watched) };
   }
