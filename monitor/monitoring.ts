@@ -158,7 +158,7 @@ export class Monitoring implements MonitorParts {
   /** Returns the IP family over which all available caches of this monitor are down, or null. */
   lostFamily(): Family | null {
     return lostFamily(
-      this.states.sorted,
+      this.states.polledLocally,
       this.combined,
       this.#context.settings().monitor.cachePollingProtocol,
     );
@@ -243,6 +243,7 @@ export class Monitoring implements MonitorParts {
     return new DistributedMode(this.#context, this, {
       cdn: () => this.#latest?.snapshot.cdn ?? null,
       ownReport,
+      servesOwnVerdicts: () => this.gateClosedReason('local') === null,
       onPlanChange: () => this.#applyAgain(),
       onOwnershipChange: () => this.#updateOwnership(),
       onProgress: () => this.#gate.update(),

@@ -127,6 +127,10 @@ export const monitorRoutes: readonly RouteDescription[] = [
       query('site', 'Only the values that this site measures. Required on the site port.'),
       query('group', 'Only the values that this group measures.'),
       flag('own', 'Only the values that this monitor measures.'),
+      flag(
+        'idle',
+        'Only the history reads them. Without it, this monitor refreshes the values that it passes on.',
+      ),
       query('known', 'The `hash` of an earlier response, whose list of caches is then not sent again.'),
     ],
     body: json(named('CacheValues', cacheValues)),

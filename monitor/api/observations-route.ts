@@ -70,6 +70,7 @@ export const reportRequest = named(
       layout: string('The hash of its list of caches. Without it, the changes of all groups are included.'),
       wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
       wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
+      ownRevision: integer('Set by a member of the same group: `revision` in the last `own`, or 0.'),
       checks: atMost(
         MAX_OPINION_REQUESTS,
         list(opinionRequest, 'The caches that this monitor should poll too, for a second opinion.'),
@@ -178,6 +179,14 @@ export const startRow = tuple([
 
 export type StartRow = TypeOf<typeof startRow>;
 
+const verdictRow = tuple(
+  [{ isAvailable: boolean() }, { ipv4: boolean() }, { ipv6: boolean() }, { status: string() }],
+  // A healthy verdict has no findings, and version 0.2.0 sends none.
+  [{ findings }],
+);
+
+const runs = list(natural(), 'Pairs: how many caches of the layout to skip, and how many to take.');
+
 export const observations = object(
   {
     version: integer('Always 1.') as Shape<1>,
@@ -186,13 +195,7 @@ export const observations = object(
     timeMs: wholeTimeMs("The sender's clock"),
     cursor: integer('For the next request.'),
     monitors: refined(list(monitorRow, 'The sender is the first.'), 'filled', ({ length }) => length > 0),
-    // A healthy verdict has no findings, and version 0.2.0 sends none.
-    verdicts: list(
-      tuple(
-        [{ isAvailable: boolean() }, { ipv4: boolean() }, { ipv6: boolean() }, { status: string() }],
-        [{ findings }],
-      ),
-    ),
+    verdicts: list(verdictRow),
     caches: list(tuple([{ cache: string() }, { family }, { observations: list(observationRow) }])),
   },
   {
@@ -205,7 +208,7 @@ export const observations = object(
             'Each of the caches has had such a poll, at this time or later.',
           ),
         },
-        { runs: list(natural(), 'Pairs: how many caches of the layout to skip, and how many to take.') },
+        { runs },
       ]),
       'The healthy caches that have no row in `caches`. Only for another group with the same layout.',
     ),
@@ -213,6 +216,16 @@ export const observations = object(
     // Absent up to version 0.3.0.
     snapshotId: string(
       'The snapshot whose addresses and ports the rows are about, as in `/api/snapshot-state`.',
+    ),
+    own: about(
+      object(
+        {
+          revision: integer('Changes with `verdicts`.'),
+          lastPollMs: nullable(timeMs('The latest poll of any of these caches')),
+        },
+        { verdicts: list(tuple([{ verdict: verdictRow }, { runs }]), 'Absent if `ownRevision` is current.') },
+      ),
+      'The verdicts of `/publish/CrStates?raw`. Only with `ownRevision` and the same layout, and while that route answers.',
     ),
     reached: list(string(), 'The groups of `relay` that respond to the sender itself.'),
     snapshot: about(statuses, 'The statuses in a snapshot that is newer than `snapshotDate`.'),

@@ -110,7 +110,8 @@ export const MONITOR_KEYS = {
   }),
   health_flush_interval_ms: milliseconds(200, {
     min: 1,
-    meaning: 'Maximum delay until a health result is served.',
+    meaning:
+      'Maximum delay until a health result is served. In distributed mode, routers get a new `lastPoll` after 1 s for every 2,000 caches that other monitors poll.',
   }),
   health_protocol: choice(['optimistic', 'pessimistic'], {
     meaning:

@@ -60,6 +60,8 @@ export interface DistributedOptions {
   /** Returns the CDN of the latest snapshot, even if that is not applied yet. */
   readonly cdn: () => CdnName | null;
   readonly ownReport: () => OwnReport;
+  /** Returns true if `?raw` is answered. */
+  readonly servesOwnVerdicts: () => boolean;
   /** Called when a new assignment or another monitor's statuses need a new plan. */
   readonly onPlanChange: () => void;
   /** Called when `ownership.polledElsewhere` changes under the same assignment. */

@@ -1,6 +1,5 @@
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
-import { someNames } from '../../common/message-text.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { type CacheState, hasOwnVerdict, isKnown } from '../health/cache-state.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
@@ -18,7 +17,7 @@ import { groupsView } from './groups-view.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
 import { PollProgress } from './ownership/handover.ts';
 import { outcomeOf } from './ownership/member-liveness.ts';
-import { takeoverText } from './ownership/responsibility.ts';
+import { overdueWarning, takeoverWarnings } from './ownership/ownership-warnings.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
 import { GroupPeering } from './peering/group-peering.ts';
 import type { GroupPlan } from './plans/group-plan.ts';
@@ -78,7 +77,16 @@ export class DistributedMode implements GroupNews {
     this.#older = older;
     this.verdicts = verdicts;
     this.review = isDeveloperMonitor ? null : verdicts;
-    this.reports = new ReportExchange({ verdicts, older, states, combined, snapshots, onStatuses });
+    const ownCaches = () => (options.servesOwnVerdicts() ? this.ownCaches : null);
+    this.reports = new ReportExchange({
+      verdicts,
+      older,
+      states,
+      combined,
+      snapshots,
+      ownCaches,
+      onStatuses,
+    });
     this.peering = this.#newPeering(isDeveloperMonitor);
     this.ownership = new CacheOwnership({ self, states, members: parts.peering.states, news: this });
     const { takeovers } = this.ownership;
@@ -237,11 +245,14 @@ export class DistributedMode implements GroupNews {
     return this.known.caches.isUnknown(cache);
   }
 
-  /** Returns true if this monitor reports a cache in `?raw`. A last state or a poll that measures less must not override another's. */
-  hasOwnVerdict(cache: CacheName): boolean {
-    const state = this.#parts.states.get(cache);
-    if (state === undefined || !hasOwnVerdict(state) || !isKnown(state)) return false;
-    return !this.isUnknown(cache) && !this.known.caches.cannotMeasureVerdict(cache);
+  /** The caches that this monitor reports in `?raw`. A last state or a poll that measures less must not override another's. */
+  get ownCaches(): readonly CacheState[] {
+    const { caches } = this.known;
+    const isSure = (name: CacheName): boolean =>
+      !caches.isUnknown(name) && !caches.cannotMeasureVerdict(name);
+    return this.#parts.states.polledLocally.filter(
+      (one) => hasOwnVerdict(one) && isKnown(one) && isSure(one.monitored.name),
+    );
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */
@@ -304,6 +315,7 @@ export class DistributedMode implements GroupNews {
       verdicts: this.verdicts,
       reports: this.reports,
       older: this.#older,
+      onMember: (...result) => this.#parts.peering.reported(...result),
       onNews: this.#parts.news.read,
       onProgress: this.#options.onProgress,
       onAnswer: (name, caches, timeMs) => {
@@ -351,7 +363,7 @@ export class DistributedMode implements GroupNews {
       cdn: document.cdn,
       group: document.group,
       appliedRevision: appliedRevision ?? 0,
-      ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
+      ...this.#progress.update(document, appliedRevision === document.revision ? states.polledLocally : null),
       unreachable: this.known.unreachableCachegroups(),
       ...(this.#sites && { site: this.#sites.status(Date.now()) }),
       ...own,
@@ -367,24 +379,12 @@ export class DistributedMode implements GroupNews {
     if (this.isCutOff) return;
     const before = this.ownership.takeovers.current;
     const { hasChanged, overdue } = this.ownership.tick(nowMs);
-    if (overdue.length > 0) {
-      this.#log.warning(
-        `this monitor still polls caches of another group, because that group does not report them: ${someNames(overdue)}; check that group's monitors`,
-      );
-    }
+    if (overdue.length > 0) this.#log.warning(overdueWarning(overdue));
     if (!hasChanged) return;
-    for (const [cachegroup, takeover] of this.ownership.takeovers.current) {
-      const { standIn } = takeover;
-      if (standIn !== this.#assignment?.document.group || before.get(cachegroup)?.standIn === standIn)
-        continue;
-      const cause = takeoverText(
-        takeover,
-        `group ${this.ownership.responsibility?.ownersOf(cachegroup).join(', ')}`,
-      );
-      this.#log.warning(
-        `this group takes over cachegroup ${cachegroup}: ${cause}; check that group's monitors and network`,
-      );
-    }
+    const { takeovers, responsibility } = this.ownership;
+    const group = this.#assignment?.document.group;
+    for (const warning of takeoverWarnings(group, before, takeovers.current, responsibility))
+      this.#log.warning(warning);
     this.#ownershipChanged();
   }
 }

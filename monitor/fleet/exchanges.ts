@@ -31,6 +31,7 @@ export function newExchanges(
     log: logs.for('groups'),
     now: monotonicNow,
     stretch: () => known.stretch,
+    cachesWithOpinions: () => parts.extraPolls.withOpinions,
     opinionsOf: (cache) => parts.extraPolls.opinionsOf(cache),
     isAnswering: (cache) => known.caches.isAnswering(cache),
   });

@@ -22,6 +22,7 @@ import type { PathTime } from '../poll/path-time.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
 import { answerFor } from './compat/opinion-answer.ts';
+import { FAMILIES } from './verdicts/families.ts';
 import type { ExtraPollResult } from './verdicts/messages.ts';
 
 /** A poll outside the schedule. */
@@ -72,6 +73,10 @@ const KEPT_MS = 60_000;
 
 /** Second opinions stay current for this long after the next one should have ended. */
 const CURRENT_MS = 5000;
+
+type Purpose = 'deputy' | 'probe' | 'request';
+
+const keyOf = (purpose: Purpose, family: Family, cache: CacheName): string => `${purpose} ${family} ${cache}`;
 
 interface Finished {
   readonly evaluation: PollEvaluation;
@@ -136,7 +141,13 @@ export class ExtraPolls {
       this.#poll(entry, entry.target.timeoutMs);
     }
     const finished = typeof entry === 'string' ? Promise.resolve(null) : entry.finished;
-    finished.then((poll) => done(poll && extraPollResult(poll))).catch(this.#options.onFault);
+    const end = (poll: Finished | null): void => {
+      // The next probe goes to another cache.
+      const key = keyOf('probe', family, cache);
+      if (isProbe && this.#polled.get(key)?.isRunning === false) this.#forget(key);
+      done(poll && extraPollResult(poll));
+    };
+    finished.then(end).catch(this.#options.onFault);
   }
 
   /**
@@ -159,11 +170,16 @@ export class ExtraPolls {
     );
   }
 
+  /** The caches for which `opinionsOf` may have a result. */
+  get withOpinions(): Iterable<CacheName> {
+    return this.#withOpinions;
+  }
+
   /** Returns what the second opinions of a cache measure, or null unless they are current, answered, and enough for a rate. */
   opinionsOf(cache: CacheName): PollResults | null {
     if (!this.#withOpinions.has(cache)) return null;
-    for (const family of ['ipv4', 'ipv6']) {
-      const entry = this.#polled.get(`deputy ${family} ${cache}`);
+    for (const family of FAMILIES) {
+      const entry = this.#polled.get(keyOf('deputy', family, cache));
       if (entry === undefined) continue;
       const { isAnswering, goodPolls, spanMs } = entry.polls.health;
       const isCurrent = monotonicNow() - entry.polledMs < spanMs + entry.target.timeoutMs + CURRENT_MS;
@@ -179,11 +195,11 @@ export class ExtraPolls {
   }
 
   /** Returns the state for polling a cache, or the reason why it cannot be polled. */
-  #find(purpose: 'deputy' | 'probe' | 'request', name: CacheName, family: Family): PolledCache | string {
+  #find(purpose: Purpose, name: CacheName, family: Family): PolledCache | string {
     const config = this.#config;
     const monitored = this.#options.cacheNamed(name);
     if (config === null || monitored === undefined) return `no cache is called "${name}"`;
-    const key = `${purpose} ${family} ${name}`;
+    const key = keyOf(purpose, family, name);
     const known = this.#polled.get(key);
     // A snapshot must not cancel the second opinions that verdicts are waiting for.
     if (known?.config === config || (known?.isRunning && !hasMoved(known.monitored.server, monitored.server)))

@@ -27,6 +27,8 @@ export interface PeerAnswer {
   readonly caches: ReadonlyMap<CacheName, PeerVerdict>;
   /** The availability of each delivery service. */
   readonly deliveryServices: ReadonlyMap<DeliveryServiceId, boolean>;
+  /** The latest poll of any cache. Set if the verdicts have no times. */
+  readonly lastPollMs?: number | null;
   /** Absent if there are none. */
   readonly stays?: readonly Stay[];
 }

@@ -1,4 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import type { Mutable } from '../../common/mutable.ts';
 import type { Since } from '../api/shared-schemas.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
 import { isOverload, isUnmeasured } from '../health/overload.ts';
@@ -60,8 +61,6 @@ export interface PeerChange {
   readonly caches: readonly CacheName[];
   readonly deliveryServices: readonly DeliveryServiceId[];
 }
-
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 type KnownPeer<Name extends string> = Mutable<PeerState<Name>> & {
   /** The end of the last poll, on the monotonic clock. */
@@ -252,7 +251,8 @@ const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
 /**
  * Returns a number that changes with every poll the peer reports, or 0 if it reports none, like old monitors.
  */
-function pollChecksumOf({ caches }: PeerAnswer): number {
+function pollChecksumOf({ caches, lastPollMs: latestMs }: PeerAnswer): number {
+  if (latestMs !== undefined) return latestMs ?? 0;
   let checksum = 0;
   for (const { lastPollMs } of caches.values()) {
     // A sum of full timestamps would be too large to be exact.

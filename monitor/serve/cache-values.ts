@@ -8,19 +8,28 @@ import {
   withCapacityOf,
 } from '../fleet/values/cache-values.ts';
 import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
+import type { Route } from './http/app.ts';
 import type { Served } from './served.ts';
 import { reportedKbps } from './totals.ts';
 
 export type ShownValues = CacheValues;
 
+/** Wraps a route that shows values, so that those of other monitors refresh more often while it is in use. */
+export const watchingValues =
+  ({ groups }: Served, answer: Route['answer']): Route['answer'] =>
+  (request) => {
+    groups?.values.watch();
+    return answer(request);
+  };
+
 /** Returns the values of a cache's scheduled polls, whichever monitor sends them. */
 function polledValues(served: Served, state: CacheState): CacheValues {
   const { name } = state.monitored;
-  const own = ownValues(state);
   // An ONLINE cache is no longer polled, but its last values would take a while to expire.
   const received = (state.phase === 'online' ? null : served.groups?.values.of(name)) ?? NO_VALUES;
-  const isOwn = isPolledLocally(state) && prefersOwnValues(state, received);
-  return isOwn ? withCapacityOf(own, received) : withCapacityOf(received, own);
+  if (!isPolledLocally(state)) return received;
+  const own = ownValues(state);
+  return prefersOwnValues(state, received) ? withCapacityOf(own, received) : withCapacityOf(received, own);
 }
 
 /** Returns the values of a monitor that reaches a cache while its scheduled polls fail, or null. */
@@ -39,11 +48,12 @@ export function shownValues(served: Served, state: CacheState): ShownValues {
   const { traffic } = served.statistics;
   const polled = polledValues(served, state);
   const values = withCapacityOf(substituteOf(served, state, polled)?.values ?? polled, polled);
+  if (!served.settings().monitor.statPolling) return values;
   return {
     ...values,
     // With stat polling, the statistics are newer and not rounded, and earlier releases send them too.
     kbps: (isPolledLocally(state) ? null : reportedKbps(served, state)) ?? values.kbps,
     capacityKbps: values.capacityKbps || traffic.of(name).monitoredKbps,
-    fastestKbps: served.settings().monitor.statPolling ? traffic.capacityKbps(name) : values.fastestKbps,
+    fastestKbps: traffic.capacityKbps(name),
   };
 }

@@ -11,7 +11,9 @@ function threeCaches() {
   const states = statesOf({ caches: ['far', 'mate', 'own'].map((name) => cacheServer(name)) });
   const known = new Set<string>(['own']);
   const views = crStatesViews(states, states.combined, {
-    hasOwnVerdict: (cache) => known.has(cache),
+    get ownCaches() {
+      return states.sorted.filter(({ monitored }) => known.has(monitored.name));
+    },
     hasGroupVerdict: (cache) => cache !== 'far',
   });
   return { states, known, views };

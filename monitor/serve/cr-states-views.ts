@@ -5,8 +5,8 @@ import type { CrStatesView } from './cr-states.ts';
 
 /** Selects the verdicts that other monitors get in distributed mode. */
 export interface GroupVerdicts {
-  /** Returns true if this monitor polls the cache itself and has a verdict on it. */
-  hasOwnVerdict(cache: CacheName): boolean;
+  /** The caches that this monitor polls itself and has a verdict on, sorted by name. */
+  readonly ownCaches: CrStatesView['sorted'];
   /**
    * Returns true if this monitor's group polls the cache, or is still handing it over, and has a verdict on
    * it.
@@ -40,13 +40,11 @@ export function crStatesViews(
     const raw = viewOf(() => states.sorted, combined.localServices, forPeers);
     return { all, raw, local: all };
   }
-  const ownCaches = (): CrStatesView['sorted'] =>
-    states.sorted.filter(({ monitored }) => group.hasOwnVerdict(monitored.name));
   const groupCaches = (): CrStatesView['sorted'] =>
     combined.sorted.filter(({ monitored }) => group.hasGroupVerdict(monitored.name));
   return {
     all,
-    raw: viewOf(ownCaches, combined.localServices),
+    raw: viewOf(() => group.ownCaches, combined.localServices),
     local: viewOf(groupCaches, combined.deliveryServices),
   };
 }

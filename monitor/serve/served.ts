@@ -58,7 +58,7 @@ export interface ServedGroups extends GroupVerdicts {
   /** Load, traffic and capacity of the caches that other monitors poll. */
   readonly values: Pick<
     ValuesExchange,
-    'revision' | 'self' | 'of' | 'substituteOf' | 'pollerOf' | 'groupOf' | 'write'
+    'revision' | 'self' | 'of' | 'substituteOf' | 'pollerOf' | 'groupOf' | 'write' | 'watch' | 'watchFor'
   >;
   readonly details: Pick<RemoteDetails, 'fetch'>;
 }

@@ -77,9 +77,11 @@ it('healthy caches of another group cost no bytes', async () => {
   assert.ok((await bytesFor(200)) < 1.2 * (await bytesFor(2)));
 });
 
-it('a member that sends reports is asked early for its CrStates only once a second', async () => {
-  const groups = { a: { members: 2, cachegroups: { a1: 50 } } };
-  const cdn = await started(new SimulatedCdn({ groups, intervalMs: 1000, peerIntervalMs: 1000 }));
+it('a member with another snapshot is asked early for its CrStates only once a second', async () => {
+  const groups = { a: { members: 2, cachegroups: { a1: 49, a2: 1 } } };
+  const cdn = new SimulatedCdn({ groups, intervalMs: 1000, peerIntervalMs: 1000 });
+  cdn.snapshots.set('a-1', { ...FIRST_SNAPSHOT, moves: new Map([['a1-1', 'a2']]) });
+  await started(cdn);
   cdn.network.traffic.clear();
   for (const cache of cdn.caches) {
     cache.state = 'withdrawn';

@@ -9,7 +9,7 @@ import type { AvailabilityEvent } from '../../health/events.ts';
 import { described } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
 import { reasonOf } from '../../parse/unreadable.ts';
-import { NO_ANSWER, type PeerVerdict } from '../../peers/peer-answer.ts';
+import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from '../../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
   isUnreadable,
@@ -22,6 +22,7 @@ import { fetchFailure } from '../../poll/fetch-failure.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import { changeListeners, type OnNews } from '../links/change-listener.ts';
 import type { Links, Member } from '../links/links.ts';
+import { MemberVerdicts } from '../reports/member-verdicts.ts';
 import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
 import type { GroupFinding } from '../reports/report-reader.ts';
@@ -48,6 +49,8 @@ export interface GroupPeeringOptions {
   readonly onEvent: (event: AvailabilityEvent) => void;
   /** Called with the caches whose state a group knows from its own polls. */
   readonly onAnswer: (group: GroupName, caches: Iterable<CacheName>, timeMs: number) => void;
+  /** Called after each request to a member of the own group, with its verdicts if the report has them. */
+  readonly onMember?: (member: MonitorName, answer: PeerAnswer | null, sentMs: number) => void;
   readonly onNews?: OnNews | undefined;
   /** Called when `waitingReason` has changed. */
   readonly onProgress?: () => void;
@@ -73,6 +76,7 @@ export class GroupPeering {
   /** Allows one warning per reason until a monitor answers. */
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
   readonly #members = new Map<MonitorName, MemberRecord>();
+  readonly #memberVerdicts = new MemberVerdicts();
   readonly #relays = new Relays();
   /** The last answer of each group, in ms since the epoch. */
   readonly #lastAnswerMs = new Map<GroupName, number>();
@@ -102,7 +106,7 @@ export class GroupPeering {
               (url) => options.links.client.listenerFor(url),
               options.onNews,
             ),
-            fetchReport: (...request) => this.#fetchReport(...request).catch((error) => this.#fault(error)),
+            fetchReport: (...request) => this.#exchange(...request).catch((error) => this.#fault(error)),
           }),
       onResult: (result) => {
         try {
@@ -134,6 +138,7 @@ export class GroupPeering {
     for (const map of [this.#members, this.#lastAnswerMs, this.#askedMs, this.#pathsMs])
       keepOnly<string, unknown>(map, names);
     this.#relays.keepOnly(names);
+    this.#memberVerdicts.keepOnly(names);
     this.#options.links.apply(own === null ? groups : [...groups, own], own?.name);
     this.#poller.apply(options);
     const linked = this.#options.links.all.flatMap(({ group, kind }) => (kind === 'member' ? [] : group));
@@ -176,6 +181,21 @@ export class GroupPeering {
     this.#poller.stop();
   }
 
+  /** Fetches a report, and passes on the verdicts that a member of the own group has sent with it. */
+  async #exchange(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
+    const { verdicts, onMember } = this.#options;
+    const [{ layout }, sentMs] = [verdicts.known.caches, monotonicNow()];
+    const outcome = await this.#fetchReport(group, member, isEarly);
+    if (group !== this.#own?.name) return outcome;
+    const isUsable = outcome.kind === 'report' && layout.hash === verdicts.known.caches.layout.hash;
+    onMember?.(
+      member.name,
+      isUsable ? this.#memberVerdicts.read(member.name, outcome.report, layout) : null,
+      sentMs,
+    );
+    return outcome;
+  }
+
   /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
   async #fetchReport(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
     const { name, url } = member;
@@ -198,7 +218,13 @@ export class GroupPeering {
     const source = group === this.#own?.name ? name : group;
     const wantsPaths =
       isWhole && (hasNewRelay || nowMs - (this.#pathsMs.get(source) ?? NEVER) >= PROBE_INTERVAL_MS);
-    const wanted = { isWhole, cursor: last?.cursor ?? 0, relay, ...(isWhole && { wantsPaths }) };
+    const wanted = {
+      isWhole,
+      cursor: last?.cursor ?? 0,
+      relay,
+      ...(isWhole && { wantsPaths }),
+      ...(group === this.#own?.name && { ownRevision: this.#memberVerdicts.revisionOf(name) }),
+    };
     if (!this.#askedMs.has(group)) this.#askedMs.set(group, nowMs);
     const outcome = await fetch(reports.request(group, wanted, last?.cursorOf));
     if (outcome.kind === 'report') {

@@ -42,7 +42,9 @@ interface PolledPeer {
   target: PeerTarget;
   readonly connection: PeerConnection;
   readonly early: EarlyPolls;
-  readonly listener: ReturnType<Listen> | undefined;
+  listener: ReturnType<Listen> | undefined;
+  /** True while its verdicts arrive in its reports. It is then neither polled nor listened to. */
+  isPaused: boolean;
   isRunning: boolean;
   hasLastPollSucceeded: boolean;
 }
@@ -80,6 +82,19 @@ export class PeerPoller {
     this.#loop.states.get(peer)?.connection.reconnect();
   }
 
+  /** Stops the polls of a peer, or sends one now and goes on with them. */
+  setPaused(peer: MonitorName, isPaused: boolean): void {
+    const polled = this.#loop.states.get(peer);
+    if (polled === undefined || polled.isPaused === isPaused) return;
+    polled.isPaused = isPaused;
+    polled.listener?.close();
+    polled.listener = isPaused
+      ? undefined
+      : this.#options.listen?.(polled.target.url, () => polled.early.request());
+    if (isPaused) polled.hasLastPollSucceeded = true;
+    else polled.early.request();
+  }
+
   stop(): void {
     this.#loop.stop();
   }
@@ -98,6 +113,7 @@ export class PeerPoller {
       connection,
       early,
       listener,
+      isPaused: false,
       isRunning: false,
       hasLastPollSucceeded: false,
     };
@@ -106,6 +122,7 @@ export class PeerPoller {
 
   /** Starts a poll. Returns false if the previous one is still running. */
   #poll(polled: PolledPeer): boolean {
+    if (polled.isPaused) return true;
     if (polled.isRunning) return false;
     polled.isRunning = true;
     this.#fetch(polled, polled.hasLastPollSucceeded ? 2 : 1);

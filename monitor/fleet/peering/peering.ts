@@ -80,7 +80,7 @@ export class Peering {
         try {
           const { target, outcome, endMs } = result;
           if (outcome.kind === 'answer') onEtag?.(target.peer, outcome.etag ?? '', endMs);
-          this.#record(result);
+          this.#recordPoll(result);
         } catch (error) {
           // One peer's answer must not stop the polls of the others.
           onFault(error);
@@ -101,6 +101,16 @@ export class Peering {
     this.#observe(monotonicNow());
     this.#poller.apply(targets, options);
     this.#timer ??= setInterval(() => this.#expire(), EXPIRY_CHECK_MS).unref();
+  }
+
+  /** Takes the verdicts that came with a member's report. It is polled for them only while they are null. */
+  reported(peer: MonitorName, answer: PeerAnswer | null, sentMs: number): void {
+    this.#poller.setPaused(peer, answer !== null);
+    if (answer === null || this.#timer === null) return;
+    this.#record(
+      { peer, endMs: Date.now(), monotonicMs: monotonicNow(), outcome: { kind: 'answer', answer } },
+      sentMs,
+    );
   }
 
   /** Drops the verdicts of peers that are about an address or port that a cache has left. */
@@ -133,9 +143,17 @@ export class Peering {
     this.#timer = null;
   }
 
-  #record(result: PeerResult): void {
+  #recordPoll(result: PeerResult): void {
     const { peer, url } = result.target;
-    let polled = parsePeerPoll(peer, url, { ...result, monotonicMs: monotonicNow() });
+    const polled = parsePeerPoll(peer, url, { ...result, monotonicMs: monotonicNow() });
+    const counts = this.#record(polled, polled.monotonicMs - result.durationMs);
+    if (!counts && result.outcome.kind === 'answer') this.#poller.reconnect(peer);
+  }
+
+  /** Returns true if the result is an answer that counts. */
+  #record(received: PolledPeer<MonitorName>, sentMs: number): boolean {
+    const { peer } = received;
+    let polled = received;
     if (polled.outcome.kind === 'answer')
       polled = { ...polled, outcome: { kind: 'answer', answer: this.#fitted(polled.outcome.answer, peer) } };
     this.#options.onChange(this.states.record(polled), polled.endMs);
@@ -143,12 +161,9 @@ export class Peering {
     // A peer that has stopped polling still answers, but its answer does not count (D154).
     const reason = polled.outcome.kind === 'answer' ? (this.states.get(peer)?.error ?? null) : null;
     this.#options.onResult(reason === null ? polled : { ...polled, outcome: { kind: 'error', reason } });
-    if (polled.outcome.kind === 'error' || reason !== null) {
-      if (result.outcome.kind === 'answer') this.#poller.reconnect(peer);
-      return;
-    }
-    const sentMs = polled.monotonicMs - result.durationMs;
+    if (polled.outcome.kind === 'error' || reason !== null) return false;
     this.#options.onCaches?.(peer, polled.outcome.answer.caches, polled.endMs, sentMs);
+    return true;
   }
 
   /** Drops the answers of peers that are too old. */

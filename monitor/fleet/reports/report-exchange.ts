@@ -1,5 +1,6 @@
 import { type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
+import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
@@ -9,6 +10,7 @@ import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Observer } from '../verdicts/observation.ts';
 import { newsMs } from '../verdicts/timing.ts';
 import { NO_CONFIG } from '../verdicts/verdicts-config.ts';
+import { OwnVerdicts } from './member-verdicts.ts';
 import { NewestStatuses } from './newest-statuses.ts';
 import { OtherSites } from './other-sites.ts';
 import { RemoteClock } from './remote-clock.ts';
@@ -22,6 +24,8 @@ export interface ReportExchangeOptions {
   readonly states: Pick<CacheStates, 'adoptHoldsOf'>;
   readonly combined: Pick<CombinedStates, 'stays' | 'reviewMinimums'>;
   readonly snapshots?: OtherSnapshots;
+  /** Returns the caches of `?raw`, or null while that route answers 503. */
+  readonly ownCaches?: () => readonly CacheState[] | null;
   /** Called when another monitor's newer snapshot changes the status of a cache. */
   readonly onStatuses: (from: GroupName) => void;
 }
@@ -32,10 +36,12 @@ export class ReportExchange {
   readonly sites: OtherSites;
   readonly #options: ReportExchangeOptions;
   readonly #clocks = new WeakMap<Observer, RemoteClock>();
+  readonly #own: OwnVerdicts;
   #causes: ReportCauses | null = null;
 
   constructor(options: ReportExchangeOptions) {
     this.#options = options;
+    this.#own = new OwnVerdicts(options.verdicts.known, options.ownCaches ?? (() => null));
     this.sites = new OtherSites(options.verdicts.known);
   }
 
@@ -46,7 +52,7 @@ export class ReportExchange {
   /** Starts a request for the report of a monitor of `group`. */
   request(
     group: GroupName,
-    wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay' | 'wantsPaths'>,
+    wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay' | 'wantsPaths' | 'ownRevision'>,
     cursorOf = '',
   ): ReportRequest {
     const { verdicts } = this.#options;
@@ -76,6 +82,7 @@ export class ReportExchange {
     const cursor = Math.max(request.cursor, nowMs - newsMs(config));
     const stays = combined.stays(wallMs);
     const reached = request.site ? [] : relay.filter((one) => network.reaches(groupName(one), nowMs));
+    const own = this.#own.write(request);
     const report = {
       version: 1,
       cdn: config.cdn,
@@ -85,6 +92,7 @@ export class ReportExchange {
         cursor,
         relay: this.sites.groupsFor(request),
       }).write(),
+      ...(own && { own }),
       ...(reached.length === 0 ? {} : { reached }),
       ...this.statuses.newsFor(request, wallMs),
       ...(stays.length === 0 ? {} : { stays }),

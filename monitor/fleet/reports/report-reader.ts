@@ -19,7 +19,13 @@ import {
   type Observer,
 } from '../verdicts/observation.ts';
 import { pathKey } from '../verdicts/observers.ts';
-import { lacksIn, type MonitorRow, type ObservationRow, type Report } from './report-format.ts';
+import {
+  lacksIn,
+  type MonitorRow,
+  type ObservationRow,
+  type Report,
+  type VerdictRow,
+} from './report-format.ts';
 
 /** What the members of one group say of a cache. */
 export interface GroupFinding {
@@ -27,6 +33,17 @@ export interface GroupFinding {
   readonly isKnown: boolean;
   /** The latest poll of the member that sees the cache best. */
   readonly best: Observation;
+}
+
+/** @param timeMs the time of the report, on its sender's clock */
+export function readVerdict(row: VerdictRow, timeMs: number): Verdict {
+  const [isAvailable, ipv4Available, ipv6Available, text, findings] = row;
+  return sharedVerdict({
+    isAvailable,
+    ipv4Available,
+    ipv6Available,
+    cause: causeInReport(text, findings, timeMs),
+  });
 }
 
 function better(one: Observation, other = one): Observation {
@@ -70,10 +87,7 @@ export class ReceivedReport {
     this.#report = report;
     this.#writtenMs = writtenMs;
     this.news = report.monitors.map((row) => this.#readMonitor(row));
-    this.#verdicts = report.verdicts.map(([isAvailable, ipv4Available, ipv6Available, text, findings]) => {
-      const cause = causeInReport(text, findings, report.timeMs);
-      return sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause });
-    });
+    this.#verdicts = report.verdicts.map((row) => readVerdict(row, report.timeMs));
   }
 
   /** Returns the rows and the summaries that are about caches of this monitor's snapshot. */
@@ -87,9 +101,8 @@ export class ReceivedReport {
       if (cache !== undefined) for (const row of some) rows.push(this.#observed([cache], family, row));
     }
     // A new snapshot may have arrived since the request.
-    for (const [family, row, runs] of (this.#report.layout === caches.layout.hash &&
-      this.#report.summaries) ||
-      []) {
+    const isSameLayout = this.#report.layout === caches.layout.hash;
+    for (const [family, row, runs] of isSameLayout ? (this.#report.summaries ?? []) : []) {
       const observed = this.#observed([], family, row);
       const { observation, isLastState } = observed;
       if (nameHere === null && isRoutine(observation) && observation.observer.sharesPaths && !isLastState)

@@ -1,7 +1,7 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { type CacheValues, isAnswered, NO_VALUES, withCapacityOf } from './cache-values.ts';
-import type { ValuesRow } from './values-format.ts';
+import type { Poller, ValuesRow } from './values-format.ts';
 
 export interface ReceivedRow extends ValuesRow {
   /** The group, site or member whose values were requested. */
@@ -25,6 +25,13 @@ export class ReceivedValues {
   current(cache: CacheName, oldestMs: number): ReceivedRow | null {
     const row = this.#rows.get(cache);
     return row !== undefined && row.origin.takenMs >= oldestMs ? row : null;
+  }
+
+  /** Returns the caches whose rows are from these pollers. */
+  cachesFrom(isWanted: (poller: Poller) => boolean): CacheName[] {
+    const caches: CacheName[] = [];
+    for (const { cache, origin } of this.#rows.values()) if (isWanted(origin)) caches.push(cache);
+    return caches;
   }
 
   /** Only the capacities remain of expired values. */

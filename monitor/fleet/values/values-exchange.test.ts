@@ -48,15 +48,28 @@ it('a third group passes values on, and they expire even if two groups keep aski
   await monitors.run(3);
   assert.notDeepEqual(hops(), relayed);
   cut('amer-0>emea-0', 'apac-0>emea-0');
-  await monitors.run(15);
+  await monitors.run(55);
   for (const name of ['amer-0', 'apac-0']) assert.deepEqual(seenBy(name), { ...NO_VALUES, ...capacities });
   assert.deepEqual(monitors.warnings, []);
+});
+
+it('values expire sooner while someone looks at them', async (t) => {
+  const { monitors, cut, seenBy } = await start(t, 'emea-0', 'amer-0');
+  const watch = async (seconds: number): Promise<void> => {
+    monitors.exchangeOf('amer-0').watch();
+    await monitors.run(seconds);
+  };
+  await watch(20);
+  assert.deepEqual(seenBy('amer-0'), busy);
+  cut('amer-0>emea-0');
+  await watch(15);
+  assert.deepEqual(seenBy('amer-0'), { ...NO_VALUES, ...capacities });
 });
 
 it('the time that a response takes counts as age', async (t) => {
   const { monitors, seenBy } = await start(t, 'emea-0', 'amer-0');
   monitors.links.set('amer-0>emea-0', (_request, _response, pass) => {
-    monitors.nowMs += 20_000;
+    monitors.nowMs += 60_000;
     pass();
   });
   await monitors.run(1);
@@ -141,3 +154,24 @@ for (const [from, to, problem] of [
     assert.deepEqual([seenBy('amer-0'), monitors.warnings.length], [NO_VALUES, 1]);
     assert.match(monitors.warnings.join(), problem);
   });
+
+it('values are requested five times as often while someone looks at them, and never have a gap', async (t) => {
+  const { monitors, seenBy } = await start(t, 'emea-0', 'amer-0');
+  let requests = 0;
+  monitors.links.set('amer-0>emea-0', (_request, _response, pass) => {
+    requests++;
+    pass();
+  });
+  const requestsPerMinute = async (isWatched: boolean): Promise<number> => {
+    requests = 0;
+    for (let second = 0; second < 60; second++) {
+      if (isWatched) monitors.exchangeOf('amer-0').watch();
+      await monitors.run(1);
+      assert.deepEqual(seenBy('amer-0'), busy);
+    }
+    return requests;
+  };
+  const counts: number[] = [];
+  for (const isWatched of [false, false, true, false, false]) counts.push(await requestsPerMinute(isWatched));
+  assert.deepEqual([counts[1], counts[2], counts[4]], [4, 20, 4]);
+});

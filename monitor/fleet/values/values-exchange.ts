@@ -4,11 +4,13 @@ import type { Log } from '../../../common/log.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { groupOfSite } from '../../../common/sites/site-names.ts';
 import { VALUES_ROUTE } from '../../api/paths.ts';
-import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import { hasOwnVerdict } from '../../health/cache-state.ts';
+import type { CacheStates } from '../../health/cache-states.ts';
 import type { PollResults } from '../../health/local-polls.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import type { Link, Links } from '../links/links.ts';
 import { MissingRouteError } from '../links/monitor-client.ts';
+import { NEVER } from '../verdicts/observation.ts';
 import {
   type CacheValues,
   isAnswered,
@@ -19,14 +21,16 @@ import {
   withCapacityOf,
 } from './cache-values.ts';
 import { ReceivedValues } from './received-values.ts';
-import { relaysOf, valuesQuery } from './value-sources.ts';
+import { isSourceOf, relaysOf, type ValuesScope, valuesQuery } from './value-sources.ts';
 import { type Names, type Poller, readValues, type ValuesRow, writeValues } from './values-format.ts';
 
 export interface ValuesExchangeOptions {
   readonly self: string;
   readonly links: Links;
   readonly isDeveloperMonitor: boolean;
-  readonly states: { readonly sorted: readonly CacheState[]; get(cache: CacheName): CacheState | undefined };
+  readonly states: Pick<CacheStates, 'sorted' | 'polledLocally' | 'get'>;
+  /** Returns the caches for which `opinionsOf` may have a result. */
+  readonly cachesWithOpinions: () => Iterable<CacheName>;
   /** Returns the current results of this monitor's second opinions of a cache, if they are answered. */
   readonly opinionsOf: (cache: CacheName) => PollResults | null;
   /** Returns true if any monitor gets answers from a cache. This news is faster than the values. */
@@ -45,13 +49,15 @@ export interface ValuesPlan {
   readonly peerIntervalMs: number;
 }
 
-/** Selects the values of this monitor's own polls, of a group of this site, of a site, or of the whole CDN. */
-export type ValuesScope =
-  { readonly kind: 'own' | 'all' } | { readonly kind: 'group' | 'site'; readonly name: string };
-
 /** The interval grows with the CDN, so the bytes per second do not: 25 s for 5,000 caches. */
 const INTERVAL_MS_PER_CACHE = 5;
 const MIN_INTERVAL_MS = 1000;
+
+/** While only the history reads values, they are fetched this many times less often, but once a minute. */
+const IDLE = { factor: 5, maxIntervalMs: 60_000 };
+
+/** The web UI repeats its requests well within this time. */
+const WATCH_MS = 30_000;
 
 /** Members of one group are close to each other, and their delay adds to that between groups. */
 const MEMBER_SPEEDUP = 4;
@@ -67,7 +73,10 @@ interface Polled {
   names: Names | null;
   /** The monitor that sent the last values. If it has passed them on, it is asked before other relays. */
   via: string | null;
-  dueMs: number;
+  /** The start of the last round, or minus infinity if the next one is due now. */
+  startedMs: number;
+  /** Until this time someone is looking at its values, here or on a monitor that gets them from this one. */
+  watchedUntilMs: number;
   rounds: number;
   isRunning: boolean;
 }
@@ -85,6 +94,8 @@ export class ValuesExchange {
   #urls: ReadonlySet<string> = new Set();
   #plan: ValuesPlan | null = null;
   #startedMs: number | null = null;
+  /** The period in which someone is looking at this monitor's values. */
+  #watched = { fromMs: NEVER, untilMs: NEVER };
 
   constructor(options: ValuesExchangeOptions) {
     this.#options = options;
@@ -103,7 +114,8 @@ export class ValuesExchange {
         link,
         names: null,
         via: null,
-        dueMs: 0,
+        startedMs: NEVER,
+        watchedUntilMs: NEVER,
         rounds: 0,
         isRunning: false,
       }));
@@ -114,13 +126,30 @@ export class ValuesExchange {
   /** Polls the sources that are due. Resolves when these polls have ended. */
   async tick(): Promise<void> {
     const nowMs = this.#options.now();
-    const due = [...this.#polled.values()].filter(({ dueMs, isRunning }) => dueMs <= nowMs && !isRunning);
+    const due = [...this.#polled.values()].filter(
+      (one) => !one.isRunning && this.#dueMs(one, nowMs) <= nowMs,
+    );
     await Promise.all(due.map((polled) => this.#poll(polled, nowMs)));
   }
 
   /** Makes all sources due, because caches have changed owners. */
   pollSoon(): void {
-    for (const polled of this.#polled.values()) polled.dueMs = 0;
+    for (const polled of this.#polled.values()) polled.startedMs = NEVER;
+  }
+
+  /** Notes that someone is looking at the values, which makes them refresh more often. */
+  watch(): void {
+    const nowMs = this.#options.now();
+    const { fromMs, untilMs } = this.#watched;
+    this.#watched = { fromMs: nowMs < untilMs ? fromMs : nowMs, untilMs: this.#watchEndMs };
+    this.watchFor({ kind: 'all' });
+  }
+
+  /** Like `watch`, for the values that another monitor gets from this one. */
+  watchFor(scope: ValuesScope): void {
+    const site = this.#plan?.site ?? null;
+    for (const polled of this.#polled.values())
+      if (isSourceOf(polled.link, scope, site)) polled.watchedUntilMs = this.#watchEndMs;
   }
 
   stop(): void {
@@ -200,8 +229,14 @@ export class ValuesExchange {
     const deputyOrigin = { ...origin, isCheck: true };
     const hasOwn = scope.kind === 'own' || isWanted(self);
     const rows: ValuesRow[] = [];
-    for (const state of this.#options.states.sorted) {
-      const cache = state.monitored.name;
+    const { states, cachesWithOpinions } = this.#options;
+    const own = hasOwn
+      ? [...states.polledLocally.map(({ monitored }) => monitored.name), ...cachesWithOpinions()]
+      : [];
+    const received = [this.#received, this.#fromDeputies].flatMap((store) => store.cachesFrom(isWanted));
+    for (const cache of [...new Set([...own, ...received])].sort()) {
+      const state = states.get(cache);
+      if (state === undefined) continue;
       const found = this.#received.current(cache, oldestMs);
       const other = found !== null && isWanted(found.origin) ? found : null;
       const otherValues = other?.values ?? NO_VALUES;
@@ -228,18 +263,35 @@ export class ValuesExchange {
     return Math.max(this.#shortestIntervalMs, INTERVAL_MS_PER_CACHE * this.#options.states.sorted.length);
   }
 
-  /** Values may pass a member, another group and a third one, and a request may time out on the way. */
+  get #idleIntervalMs(): number {
+    return Math.max(this.#intervalMs, Math.min(IDLE.factor * this.#intervalMs, IDLE.maxIntervalMs));
+  }
+
+  /** It outlasts the next request of another monitor. */
+  get #watchEndMs(): number {
+    return this.#options.now() + Math.max(WATCH_MS, maxAgeMs(this.#intervalMs));
+  }
+
+  /** The shorter limit applies once the frequent requests have had the time to replace all values. */
   get #oldestMs(): number {
-    return this.#options.now() - 3 * this.#intervalMs - TIMEOUT_MS;
+    const nowMs = this.#options.now();
+    const { fromMs, untilMs } = this.#watched;
+    const oldestMs = nowMs - maxAgeMs(this.#intervalMs);
+    return fromMs <= oldestMs && nowMs < untilMs ? oldestMs : nowMs - maxAgeMs(this.#idleIntervalMs);
+  }
+
+  #dueMs({ link, startedMs, watchedUntilMs }: Polled, nowMs: number): number {
+    const usualMs = nowMs < watchedUntilMs ? this.#intervalMs : this.#idleIntervalMs;
+    const intervalMs = usualMs / (link.kind === 'member' ? MEMBER_SPEEDUP : 1);
+    // Monitors that start together have no values yet, so the first rounds are closer.
+    const pauseMs = Math.min(intervalMs, (startedMs - (this.#startedMs ?? nowMs)) / 2);
+    return startedMs + Math.max(this.#shortestIntervalMs, pauseMs) * (this.#options.stretch?.() ?? 1);
   }
 
   async #poll(polled: Polled, nowMs: number): Promise<void> {
     const { link } = polled;
     const { all, missing } = this.#options.links;
-    const intervalMs = this.#intervalMs / (link.kind === 'member' ? MEMBER_SPEEDUP : 1);
-    // Monitors that start together have no values yet, so the first rounds are closer.
-    const pauseMs = Math.min(intervalMs, (nowMs - (this.#startedMs ?? nowMs)) / 2);
-    polled.dueMs = nowMs + Math.max(this.#shortestIntervalMs, pauseMs) * (this.#options.stretch?.() ?? 1);
+    polled.startedMs = nowMs;
     polled.isRunning = true;
     try {
       for (const url of this.#urlsOf(link).slice(0, MAX_ATTEMPTS))
@@ -268,7 +320,8 @@ export class ValuesExchange {
     const { link, names: known } = polled;
     const sentMs = now();
     try {
-      const query = `${valuesQuery(link, isDeveloperMonitor)}&known=${encodeURIComponent(known?.hash ?? '')}`;
+      const idle = sentMs < polled.watchedUntilMs ? '' : '&idle';
+      const query = `${valuesQuery(link, isDeveloperMonitor)}${idle}&known=${encodeURIComponent(known?.hash ?? '')}`;
       const limits = { timeoutMs: TIMEOUT_MS + states.sorted.length, maxBytes: MAX_BYTES };
       const body = await links.client.json(`${url}${VALUES_ROUTE}?${query}`, limits);
       const { names, rows } = readValues(body, this.#plan?.document.cdn ?? '', known, sentMs);
@@ -294,6 +347,9 @@ export class ValuesExchange {
     }
   }
 }
+
+/** Values may pass a member, another group and a third one, and a request may time out on the way. */
+const maxAgeMs = (intervalMs: number): number => 3 * intervalMs + TIMEOUT_MS;
 
 /** Starts with the monitor that sent the last values. The others take turns, so that each is tried in time. */
 function chooseRelays({ via, rounds }: Polled, urls: readonly string[]): readonly string[] {

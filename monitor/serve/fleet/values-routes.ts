@@ -4,7 +4,7 @@ import { cacheName } from '../../../common/ids.ts';
 import { DETAILS_ROUTE, VALUES_ROUTE } from '../../api/paths.ts';
 import { writeDetails } from '../../fleet/values/details-format.ts';
 import { MAX_HOPS } from '../../fleet/values/remote-details.ts';
-import type { ValuesScope } from '../../fleet/values/values-exchange.ts';
+import type { ValuesScope } from '../../fleet/values/value-sources.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
@@ -26,6 +26,7 @@ function valuesReply({ groups }: Served, query: Query, port: 'main' | 'site'): R
   const scope = scopeOf(query);
   if (port === 'site' && scope.kind !== 'site')
     return textError(400, `name the site: ${VALUES_ROUTE}?site=NAME`);
+  if (!query.has('idle')) groups.values.watchFor(scope);
   const body = groups.values.write(scope, query.get('known')?.[0] ?? '');
   if (body === null) return NO_PLAN;
   // zlib's default level saves a fifth over the one that other routes use.

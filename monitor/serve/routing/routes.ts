@@ -10,7 +10,7 @@ import type { PeerState } from '../../peers/peer-states.ts';
 import { apiDescriptionRoute } from '../api-description.ts';
 import { cacheHealthRoute } from '../cache-health.ts';
 import { cacheStatusParts } from '../cache-statuses.ts';
-import { shownValues } from '../cache-values.ts';
+import { shownValues, watchingValues } from '../cache-values.ts';
 import { configDoc, monitorConfigParts } from '../config-documents.ts';
 import { type CrStatesView, CrStatesWriter } from '../cr-states.ts';
 import { crStatesViews } from '../cr-states-views.ts';
@@ -43,21 +43,32 @@ import { webUiRoutes } from '../web-ui/routes.ts';
 
 const GROUPS_SETTLE_MS = 1000;
 
+/** New times alone rebuild CrStates less often in a larger CDN: every 10 s if other monitors poll 20,000 caches. */
+const SETTLE_MS_PER_OTHER_CACHE = 0.5;
+
 /** Returns the data routes. The busiest come first, because Express tries them in order. */
 export function createRoutes(served: Served): readonly Route[] {
   const { identity, states, combined, peering } = served;
   const boot = identity.startedMs.toString(36);
   const settleMs = (): number => served.settings().monitor.healthFlushIntervalMs;
   /** Caches a body until the state of a cache changes. */
-  const stateBody = (build: BodySource['build'], revision = () => states.revision): CachedResponse => {
+  const stateBody = (
+    build: BodySource['build'],
+    revision = () => states.revision,
+    settle = settleMs,
+  ): CachedResponse => {
     // Thresholds can change a delivery service without a new verdict, but never without an event.
     const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
-    return new CachedResponse({ urgent, revision, build, settleMs, boot });
+    return new CachedResponse({ urgent, revision, build, settleMs: settle, boot });
   };
   const values = sharedValues(served);
+  const routersSettleMs = (): number => {
+    const others = served.groups === null ? 0 : states.sorted.length - states.polledLocally.length;
+    return Math.max(settleMs(), SETTLE_MS_PER_OTHER_CACHE * others);
+  };
   const crStatesBody = (view: CrStatesView, hasFindings = false): CachedResponse => {
     const writer = new CrStatesWriter(view, hasFindings);
-    return stateBody(() => writer.write());
+    return stateBody(() => writer.write(), undefined, view === views.all ? routersSettleMs : settleMs);
   };
   // Traffic Router cannot use the CrConfig of a CDN file, so no client lags behind its names.
   const views = crStatesViews(states, combined, served.groups, () =>
@@ -149,7 +160,7 @@ export function createRoutes(served: Served): readonly Route[] {
       const { ops } = served.settings();
       return configDoc(ops, cdn ?? ops.cdnName, usingDummyTo);
     }),
-    { path: '/api/cache-statuses', answer: () => json(statusesBody.current()) },
+    { path: '/api/cache-statuses', answer: watchingValues(served, () => json(statusesBody.current())) },
     number('/api/cache-count', () => cacheCount(states.sorted)),
     number('/api/cache-available-count', () => availableCount(states.sorted)),
     number('/api/cache-down-count', () => downCount(states.sorted)),

@@ -3,7 +3,7 @@ import { monotonicNow } from '../../../common/time.ts';
 import { type CacheState, upFromOf } from '../../health/cache-state.ts';
 import { isFamilyDown } from '../../peers/lost-family.ts';
 import { CACHE_FILTERS, hasFilter } from '../cache-filter.ts';
-import { shownValues } from '../cache-values.ts';
+import { shownValues, watchingValues } from '../cache-values.ts';
 import type { Route } from '../http/app.ts';
 import { type BodySource, CachedResponse } from '../http/cached-response.ts';
 import { encodeInSlices } from '../http/pieces.ts';
@@ -129,18 +129,20 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       counts,
     );
   const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
+  const withValues = (path: string, answer: Route['answer']): Route =>
+    open(path, watchingValues(served, answer));
   return [
     // Too short to be worth compressing.
-    open('/api/overview', () => ({ ...json(overview(sharedCounts())), isPlain: true })),
+    withValues('/api/overview', () => ({ ...json(overview(sharedCounts())), isPlain: true })),
     {
-      ...open('/api/caches', ({ query, ignored = [] }) =>
+      ...withValues('/api/caches', ({ query, ignored = [] }) =>
         hasFilter(query)
           ? filteredCacheTable(query, tableSource(), ignored)
           : wholeCacheTable(caches.current(), ignored),
       ),
       parameters: CACHE_FILTERS,
     },
-    open('/api/cache', async ({ query }) => {
+    withValues('/api/cache', async ({ query }) => {
       const from = await fromPoller(served, query.get('name')?.[0]);
       return cacheDetail(query, detailSource(query), from);
     }),

@@ -3,7 +3,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { AssignmentDocument } from '../../../../common/assignment/document.ts';
 import { type CacheName, cdnName, groupName, monitorName } from '../../../../common/ids.ts';
-import type { CacheState } from '../../../health/cache-state.ts';
+import { type CacheState, isPolledLocally } from '../../../health/cache-state.ts';
 import { valuesRoutes } from '../../../serve/fleet/values-routes.ts';
 import { createDataApp } from '../../../serve/http/app.ts';
 import { RequestCounters } from '../../../serve/http/request-counters.ts';
@@ -105,7 +105,14 @@ export class ValueMonitors {
       links,
       isDeveloperMonitor: false,
       now: () => this.nowMs,
-      states: { sorted: [...states.values()], get: (cache) => states.get(cache) },
+      states: {
+        sorted: [...states.values()],
+        get polledLocally() {
+          return [...states.values()].filter(isPolledLocally);
+        },
+        get: (cache) => states.get(cache),
+      },
+      cachesWithOpinions: () => states.keys(),
       opinionsOf: (cache) => {
         const values = this.opinions.get(`${self} ${cache}`);
         return values === undefined ? null : stateOf(cache, values).polls;
