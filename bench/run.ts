@@ -1,6 +1,8 @@
-// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites scale-out values operator memory ui cluster] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites scale-out cdn-size values operator memory ui cluster] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
+import { buildMonitor } from './built-monitor.ts';
+import { printCdnSizes } from './cdn-size.ts';
 import { measureCluster } from './cluster.ts';
 import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
@@ -50,6 +52,7 @@ async function assignment(): Promise<void> {
  * as fast, or BENCH_SPEED times.
  */
 async function sharedGroup(): Promise<void> {
+  buildMonitor();
   const speed = Number(process.env['BENCH_SPEED'] ?? 5);
   const options = {
     targets: 50_000,
@@ -201,6 +204,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['share', sharedGroup],
   ['sites', siteTraffic],
   ['scale-out', printScaleOut],
+  ['cdn-size', () => withNginx(printCdnSizes)],
   ['values', valueTraffic],
   ['operator', () => measureOperator(200, 5000)],
   ['memory', operatorMemory],
@@ -219,6 +223,7 @@ const onRequest = [
   'share',
   'sites',
   'scale-out',
+  'cdn-size',
   'values',
   'operator',
   'memory',

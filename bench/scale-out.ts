@@ -4,13 +4,14 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { constants, setPriority, tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CacheName, monitorName } from '../common/ids.ts';
 import { freePort } from '../sim/listening.ts';
-import { spawnMonitor, writeMonitorFiles } from '../sim/monitor-process.ts';
+import { writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
 import { buildWorld, type WorldOptions } from '../sim/world.ts';
+import { buildMonitor, spawnBuiltMonitor } from './built-monitor.ts';
 import { cpuSeconds, residentMb } from './process-usage.ts';
 import { chosenNumbers, printHeader } from './turns.ts';
 
@@ -46,6 +47,7 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
 /** Prints one row for each number in BENCH_GROUPS. */
 export async function printScaleOut(): Promise<void> {
   const [caches = 2400] = chosenNumbers('BENCH_CACHES', [2400]);
+  buildMonitor();
   printHeader(
     ...['groups', 'all ready, s', 'connections per cache', 'millicores', 'MB', 'KB/s'],
     ...['polls per live cache', 'polls per dead cache', 'healthy down', 'dead down after, s'],
@@ -126,8 +128,7 @@ async function startMonitor(
     serve_write_timeout_ms: START_LIMIT_MS,
   };
   const files = await writeMonitorFiles(join(folder, monitor.name), cdn.trafficOps, monitor, settings);
-  const cwd = process.env['BENCH_ROOT'] ?? dirname(import.meta.dirname);
-  const child = spawnMonitor('monitor/main.ts', files, { cwd });
+  const child = spawnBuiltMonitor(files);
   // Busy monitors must not starve this process, which plays the caches.
   if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
   return { url: `http://127.0.0.1:${monitor.port}`, child };

@@ -3,12 +3,13 @@ import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AssignmentDocument, encodeAssignment } from '../common/assignment/document.ts';
 import { cdnName, groupName, monitorName } from '../common/ids.ts';
-import { spawnMonitor, writeMonitorFiles } from '../sim/monitor-process.ts';
+import { writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
+import { spawnBuiltMonitor } from './built-monitor.ts';
 import { cpuSeconds, privateMb, residentMb } from './process-usage.ts';
 
 /** The members of one group share this many targets. Each target is checked once in an interval. */
@@ -38,13 +39,12 @@ export interface MonitorShare {
 const START_LIMIT_INTERVALS = 4;
 
 /**
- * Settings that save memory at the cost of time: a small young generation, no TypeScript compiler in memory,
+ * Settings that save memory at the cost of time: a small young generation,
  * no garbage of old snapshots, and large buffers that go back to the system when they are freed.
  */
 const LEAN = {
   flags: ['--max-semi-space-size=1', '--optimize-for-size', '--expose-gc', '--heap-growing-percent=5'],
   environment: {
-    NODE_COMPILE_CACHE: join(tmpdir(), 'bench-monitor-compile-cache'),
     MALLOC_ARENA_MAX: '1',
     MALLOC_MMAP_THRESHOLD_: '16384',
   },
@@ -66,13 +66,9 @@ interface Member {
   readonly child: ChildProcess;
 }
 
-/**
- * A monitor with almost no work: what Node.js and the program itself need. Another one runs before it and
- * fills the compile cache, otherwise the idle monitor would need 10 MB more than the later ones.
- */
+/** A monitor with almost no work: what Node.js and the program itself need. */
 export async function measureIdle(options: SharedGroupOptions): Promise<MonitorShare> {
   const nothingToDo = { ...options, targets: 3, monitors: 1, intervalMs: 1000, checkMs: 1 };
-  await measureSharedGroup({ ...nothingToDo, measureMs: 0 });
   const [idle] = await measureSharedGroup({ ...nothingToDo, measureMs: 5000 });
   if (idle === undefined) throw new Error('the idle monitor was not measured');
   return idle;
@@ -99,7 +95,6 @@ export async function measureSharedGroup(options: SharedGroupOptions): Promise<M
     await untilAllKnow(members, START_LIMIT_INTERVALS * intervalMs + 60_000);
     return await measure(members, options.measureMs);
   } finally {
-    // No SIGKILL: a process writes the compile cache when it ends.
     await Promise.all(members.map(ended));
     await cdn.close();
     await rm(folder, { recursive: true, force: true });
@@ -155,11 +150,7 @@ async function startMember(
     failovers: [],
   };
   await writeFile(assignment, encodeAssignment(document));
-  const child = spawnMonitor('monitor/main.ts', files, {
-    cwd: dirname(import.meta.dirname),
-    env: { ...process.env, ...LEAN.environment },
-    nodeFlags: LEAN.flags,
-  });
+  const child = spawnBuiltMonitor(files, LEAN.flags, { ...process.env, ...LEAN.environment });
   return { name: monitor.name, url: `http://127.0.0.1:${monitor.port}`, child };
 }
 
