@@ -149,6 +149,9 @@ test('every response matches the OpenAPI description, and they confirm all of it
   const urls = [
     ...urlsOf(document, { caches: caches.slice(0, 4), service, site: near.site }),
     reportPath({ group: 'other', layout: layoutOf(cdn), relay: fleet.monitors.map(({ site }) => site) }),
+    reportPath({ group: 'other', layout: layoutOf(cdn), ownRevision: 0 }),
+    `/api/cache-values?site=${near.site}&idle`,
+    '/api/history?missing=0-1',
   ];
   const sitePort = { port: near.sitePort, pem: fleet.authority.issue(near.site) };
   const isOnSitePort = (url: string): boolean => checker.operationOf(url)['x-site-port'] === true;
