@@ -8,10 +8,10 @@ export type Suite = 'short' | 'rest' | 'whole';
 const SCENARIOS = 'e2e/simulation/scenarios';
 
 const longSimulations = {
-  'simulated verdicts': `${SCENARIOS}/{outages,own-share,protection,scale-out,verdicts}.test.ts`,
+  'simulated verdicts': `${SCENARIOS}/{outages,protection,scale-out,verdicts}.test.ts`,
   'simulated outages of monitors and paths': `${SCENARIOS}/{blindness,silence,slow-paths}.test.ts`,
   'simulated groups and sites': 'e2e/simulation/**/{cut-off,make-before-break,sites,simulation}.test.ts',
-  'simulated snapshots': `${SCENARIOS}/snapshots.test.ts`,
+  'simulated snapshots and costs': `${SCENARIOS}/{own-share,snapshots}.test.ts`,
   'random CDNs': `${SCENARIOS}/random-faults.test.ts`,
   'seeds that found faults': `${SCENARIOS}/found-faults.test.ts`,
 };

@@ -122,7 +122,7 @@ describe('the members of a group', () => {
   });
 });
 
-it('the load of other groups refreshes slowly, until someone looks at it', async () => {
+it('the load of other groups refreshes slowly, until a client reads it', async () => {
   const { cdn, first } = await calmCdn(2, { hasUiRoutes: true });
   assert.ok((await requestsOf(cdn, '/api/cache-values')) < 25);
   const loadOf = async (): Promise<number> =>
@@ -132,4 +132,26 @@ it('the load of other groups refreshes slowly, until someone looks at it', async
     assert.equal(await loadOf(), load - 1);
     await cdn.run(10_000);
   }
+});
+
+it('a router gets new times every 2 s if another group polls 4,000 caches, and a verdict at once', async () => {
+  const groups = {
+    a: { members: 1, cachegroups: { a1: 30 } },
+    b: { members: 1, cachegroups: { b1: 4000 } },
+  };
+  const cdn = await started(new SimulatedCdn({ groups }));
+  const first = cdn.monitors[0] ?? assert.fail();
+  const versions = new Set<string>();
+  for (let read = 0; read < 16; read++) {
+    const { caches } = await documentOf(await cdn.run(500), first, '/publish/CrStates');
+    versions.add(JSON.stringify(caches));
+  }
+  assert.ok(versions.size >= 4 && versions.size <= 5, `${versions.size} versions in 8 s`);
+
+  change(cdn, 'a1-7', { state: 'withdrawn' });
+  for (let read = 0; read < 40; read++) {
+    const { caches } = await documentOf(await cdn.run(100), first, '/publish/CrStates');
+    assert.equal(caches['a1-7'].isAvailable, first.isAvailable('a1-7'));
+  }
+  assert.equal(first.isAvailable('a1-7'), false);
 });
