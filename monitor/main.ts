@@ -7,7 +7,7 @@ const ignore = (): void => {};
 process.on('SIGHUP', ignore);
 process.on('SIGUSR1', ignore);
 
-/** axios looks at these globals when it loads. That makes Node.js load its `fetch`, which the monitor never uses. */
+/** axios reads these globals when it loads. That makes Node.js load its `fetch`, which the monitor never uses. */
 const FETCH_GLOBALS = ['fetch', 'FormData', 'Headers', 'Request', 'Response'];
 
 const args = process.argv.slice(2);

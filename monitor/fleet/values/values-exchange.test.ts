@@ -53,7 +53,7 @@ it('a third group passes values on, and they expire even if two groups keep aski
   assert.deepEqual(monitors.warnings, []);
 });
 
-it('values expire sooner while someone looks at them', async (t) => {
+it('values expire sooner while a client reads them', async (t) => {
   const { monitors, cut, seenBy } = await start(t, 'emea-0', 'amer-0');
   const watch = async (seconds: number): Promise<void> => {
     monitors.exchangeOf('amer-0').watch();
@@ -155,7 +155,7 @@ for (const [from, to, problem] of [
     assert.match(monitors.warnings.join(), problem);
   });
 
-it('values are requested five times as often while someone looks at them, and never have a gap', async (t) => {
+it('values are requested five times as often while a client reads them, and never have a gap', async (t) => {
   const { monitors, seenBy } = await start(t, 'emea-0', 'amer-0');
   let requests = 0;
   monitors.links.set('amer-0>emea-0', (_request, _response, pass) => {

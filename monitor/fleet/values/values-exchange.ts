@@ -75,7 +75,7 @@ interface Polled {
   via: string | null;
   /** The start of the last round, or minus infinity if the next one is due now. */
   startedMs: number;
-  /** Until this time someone is looking at its values, here or on a monitor that gets them from this one. */
+  /** Until this time its values have readers, here or on a monitor that gets them from this one. */
   watchedUntilMs: number;
   rounds: number;
   isRunning: boolean;
@@ -94,7 +94,7 @@ export class ValuesExchange {
   #urls: ReadonlySet<string> = new Set();
   #plan: ValuesPlan | null = null;
   #startedMs: number | null = null;
-  /** The period in which someone is looking at this monitor's values. */
+  /** The period in which clients read this monitor's values. */
   #watched = { fromMs: NEVER, untilMs: NEVER };
 
   constructor(options: ValuesExchangeOptions) {
@@ -137,7 +137,7 @@ export class ValuesExchange {
     for (const polled of this.#polled.values()) polled.startedMs = NEVER;
   }
 
-  /** Notes that someone is looking at the values, which makes them refresh more often. */
+  /** Notes that a client has read the values, which makes them refresh more often. */
   watch(): void {
     const nowMs = this.#options.now();
     const { fromMs, untilMs } = this.#watched;

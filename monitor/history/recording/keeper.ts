@@ -33,8 +33,15 @@ const MAX_SILENCE_MS = 15_000;
 const CLOCK_SLACK_MS = 60_000;
 
 const NO_DATA: HistoryData = {
-  ...{ watched: [], states: [], changes: [], cacheChanges: [], omitted: new Map() },
-  ...{ points: [], weekPoints: [], hours: [], samples: [] },
+  watched: [],
+  states: [],
+  changes: [],
+  cacheChanges: [],
+  omitted: new Map(),
+  points: [],
+  weekPoints: [],
+  hours: [],
+  samples: [],
 };
 
 export interface KeeperOptions {
