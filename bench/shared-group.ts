@@ -128,7 +128,7 @@ async function startMember(
     assignment_file: assignment,
     health_flush_interval_ms: 1000,
     http_timeout_ms: 10_000,
-    // A busy monitor with the memory-saving flags must not drop the request for its metrics.
+    // A busy monitor must not close the kept connection just as its metrics are requested.
     serve_read_timeout_ms: 120_000,
     serve_write_timeout_ms: 120_000,
   });

@@ -11,8 +11,12 @@ import { MonitorUnderTest } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
 
 const SITES = ['new-york', 'london', 'tokyo'];
-const WARMUP_MS = 20_000;
-const MEASURE_MS = 30_000;
+
+/** Monitors exchange their histories and lists of caches once, after the start. */
+const WARMUP_MS = 60_000;
+
+/** Values without readers refresh once a minute. */
+const MEASURE_MS = 60_000;
 
 export interface SiteTrafficOptions {
   readonly caches: number;
