@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cacheName } from '../../../common/ids.ts';
 import { askAll } from '../router.ts';
 import { assertDown, change, forbidDown, keepsDown, kill, started } from '../scenarios.ts';
 import { type CdnOptions, FIRST_SNAPSHOT, SimulatedCdn } from '../simulated-cdn.ts';
@@ -151,7 +152,7 @@ it('a router gets new times every 2 s if another group polls 4,000 caches, and a
   change(cdn, 'a1-7', { state: 'withdrawn' });
   for (let read = 0; read < 40; read++) {
     const { caches } = await documentOf(await cdn.run(100), first, '/publish/CrStates');
-    assert.equal(caches['a1-7'].isAvailable, first.isAvailable('a1-7'));
+    assert.equal(caches['a1-7'].isAvailable, first.isAvailable(cacheName('a1-7')));
   }
-  assert.equal(first.isAvailable('a1-7'), false);
+  assert.equal(first.isAvailable(cacheName('a1-7')), false);
 });
