@@ -6,8 +6,6 @@ import { FileWatcher } from './file-watcher.ts';
 export interface WatchedFileOptions<Content> {
   readonly path: string;
   readonly read: (path: string) => Promise<Content>;
-  /** A change counts only once two checks in a row find it, so that a slow writer can finish. */
-  readonly waitsForWriter?: boolean;
   /** Receives the whole content after each change, and when the file becomes readable again. */
   readonly onContent: (content: Content) => void;
   /** Called once when the file becomes unreadable. */
@@ -29,7 +27,6 @@ export class WatchedFile<Content = string> {
   #folder: FSWatcher | null = null;
   #settleTimer: NodeJS.Timeout | undefined;
   #loaded: { readonly stamp: string; readonly content: Content } | null = null;
-  #lastStamp: string | null = null;
   /** An event forces a read, because two quick writes can leave the same stamp. */
   #hasEvent = false;
   #isStarted = false;
@@ -87,23 +84,19 @@ export class WatchedFile<Content = string> {
   async #read(): Promise<void> {
     if (this.#isStopped) return;
     if (this.#isStarted && this.#folder === null) this.#watchFolder();
-    const { path: file, read, waitsForWriter, onContent } = this.#options;
+    const { path: file, read, onContent } = this.#options;
     // Get the stamp before the content, so that the next poll finds a change made in between.
     const stamp = await fileStamp(file);
-    const isSettled = stamp === (this.#lastStamp ?? stamp);
-    this.#lastStamp = stamp;
-    if (waitsForWriter && !isSettled) return;
     if (stamp === this.#loaded?.stamp && !this.#hasEvent) return;
     this.#hasEvent = false;
     const content = await read(file);
-    if (waitsForWriter && (await fileStamp(file)) !== stamp) return;
     if (content !== this.#loaded?.content && !this.#isStopped) onContent(content);
     this.#loaded = { stamp, content };
   }
 }
 
 /** Returns a text that changes whenever the file is replaced, is written to, or gets other permissions. */
-async function fileStamp(file: string): Promise<string> {
+export async function fileStamp(file: string): Promise<string> {
   const found = await stat(file, { bigint: true }).catch(() => null);
   return found === null ? 'none' : [found.dev, found.ino, found.size, found.mtimeNs, found.ctimeNs].join(' ');
 }

@@ -35,6 +35,7 @@ function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
   const monitoring = new Monitoring(context, {
     version: '1',
     statistics: new Statistics(self, ignore),
+    fill: (config) => config,
     fetchSnapshot: ignore,
     ownReport: assert.fail,
   });

@@ -1,4 +1,5 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
+import type { MonitoringConfig } from '../common/snapshot/monitoring.ts';
 import type { Family } from '../common/snapshot/polling-protocols.ts';
 import { warningText } from '../common/snapshot/warning.ts';
 import { systemTimers } from '../common/time.ts';
@@ -40,6 +41,8 @@ export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
 export interface MonitoringOptions {
   readonly version: string;
   readonly statistics: Statistics;
+  /** Adds the addresses and passwords that only this monitor has. */
+  readonly fill: (config: MonitoringConfig) => MonitoringConfig;
   readonly ownReport: () => OwnReport;
   /** Asks Traffic Ops early. */
   readonly fetchSnapshot: () => void;
@@ -70,15 +73,18 @@ export class Monitoring implements MonitorParts {
   readonly stalls = new EventLoopStalls(systemTimers);
   readonly #gate: ReadinessGate;
   readonly #context: MonitorContext;
+  readonly #fill: MonitoringOptions['fill'];
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
   /** The latest snapshot received. In distributed mode it is applied only once an assignment exists. */
   #latest: ReceivedSnapshot | null = null;
   #warned: ReadonlySet<string> = new Set();
   #isStopped = false;
 
-  constructor(context: MonitorContext, { version, statistics, ownReport, fetchSnapshot }: MonitoringOptions) {
+  constructor(context: MonitorContext, options: MonitoringOptions) {
+    const { version, statistics, ownReport, fetchSnapshot } = options;
     const { self, userAgent, startedMs, settings, siteFiles, logs, onEvent, onFault } = context;
     this.#context = context;
+    this.#fill = options.fill;
     this.statistics = statistics;
     this.links = new Links({ self, userAgent, sitePem: siteFiles ? () => siteFiles.current.pem : undefined });
     this.states = new CacheStates(
@@ -146,6 +152,15 @@ export class Monitoring implements MonitorParts {
     log.info(
       `applied a snapshot of CDN ${cdn} from ${source}: ${this.polling.size} caches to poll every ${intervalMs} ms`,
     );
+  }
+
+  /** Like `applyLatest`, but reports a fault instead of throwing it. */
+  applyAgain(): void {
+    try {
+      this.applyLatest();
+    } catch (error) {
+      this.#context.onFault(error);
+    }
   }
 
   /** Returns the reason why data routes answer 503, or null if the readiness gate is open. */
@@ -225,12 +240,18 @@ export class Monitoring implements MonitorParts {
       onFault,
       log: logs.for('config'),
       self: site ? `${site.name}/${this.self}` : this.self,
-      trySample: sampleTrial({ userAgent, secureContext, stalls, settings: () => settings().monitor }),
+      trySample: sampleTrial({
+        userAgent,
+        secureContext,
+        stalls,
+        fill: this.#fill,
+        settings: () => settings().monitor,
+      }),
       awaitsAssignment: () => this.distributed?.sources.waitingReason != null,
       reportedDateMs: () => this.distributed?.reports.statuses.origin?.dateMs,
       pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
       stretch: () => stalls.stretch,
-      onChange: () => this.#applyAgain(),
+      onChange: () => this.applyAgain(),
       onMoved: () => {
         this.peering.dropOutdated();
         this.notifyPeers();
@@ -244,7 +265,7 @@ export class Monitoring implements MonitorParts {
       cdn: () => this.#latest?.snapshot.cdn ?? null,
       ownReport,
       servesOwnVerdicts: () => this.gateClosedReason('local') === null,
-      onPlanChange: () => this.#applyAgain(),
+      onPlanChange: () => this.applyAgain(),
       onOwnershipChange: () => this.#updateOwnership(),
       onProgress: () => this.#gate.update(),
     });
@@ -261,9 +282,11 @@ export class Monitoring implements MonitorParts {
     try {
       const { snapshot } = this.#latest;
       const followed = this.snapshots.follow(snapshot);
+      const current = this.distributed?.reports.statuses.apply(followed) ?? followed;
+      const monitoring = this.#fill(current.monitoring);
       const plan = planMonitoring({
         ...this.#latest,
-        snapshot: this.distributed?.reports.statuses.apply(followed) ?? followed,
+        snapshot: monitoring === current.monitoring ? current : { ...current, monitoring },
         settings: settings().monitor,
         self: this.self,
         hostFamilies: familiesOfHost(),
@@ -310,14 +333,6 @@ export class Monitoring implements MonitorParts {
     growIfLarge(own.length, caches.settings.statPolling);
     this.protectionLoop.restoreHolds();
     return this.polling.apply(caches, { own, others });
-  }
-
-  #applyAgain(): void {
-    try {
-      this.applyLatest();
-    } catch (error) {
-      this.#context.onFault(error);
-    }
   }
 
   /** Moves caches between this monitor and others under the same plan, after a failover or a handover. */

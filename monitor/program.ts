@@ -1,9 +1,11 @@
 import { allowFarAddresses } from '../common/http/connections.ts';
 import { parseListenAddress } from '../common/listen-address.ts';
 import { readBuildInfo } from '../common/program-info.ts';
+import { isMountedAlone } from '../common/snapshot/cdn-file/file-on-disk.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
 import { withoutCredentials } from '../common/url-credentials.ts';
 import { asksForCheck, parseArguments } from './config/arguments.ts';
+import { createDataFolder } from './config/data-folder.ts';
 import { useSnapshotSeed } from './config/feed-settings.ts';
 import { readCdnFile } from './config/open-cdn-file.ts';
 import { hasSnapshot, readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';
@@ -62,6 +64,7 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   if (asksForCheck(args)) return checkAndExit(args);
   const files = parseArguments(args);
   const settings = await readStartSettings(files, process.env);
+  if (files.data !== undefined) await createDataFolder(files.data);
   tuneV8(settings.monitor.statPolling);
   const logs = openLogs(settings);
   logUnknownKeys(settings, logs.for('config'));
@@ -73,6 +76,12 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
       );
   const risk = connectionRisk(settings.ops);
   if (risk !== null) logs.for('config').warning(risk);
+  if (await isMountedAlone(settings.ops.cdnFile))
+    logs
+      .for('config')
+      .warning(
+        `${settings.ops.cdnFile} is mounted alone, so an edit that replaces the file does not arrive; mount its folder instead`,
+      );
   const identity = readIdentity();
   // Without backup files there is no last good state to keep, so a bad file ends the start.
   if (settings.ops.cdnFile !== '' && !(await hasSnapshot(settings.monitor)))
@@ -94,6 +103,8 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   logs.notice('main', startLine(identity, settings));
   if (files.cdn !== undefined)
     logs.notice('main', `the web UI is at ${webUiUrl(files.cdn.listen, monitor.port)}`);
+  if (files.cdn !== undefined && settings.monitor.tmConfigBackupFile === '')
+    logs.notice('main', 'a restart loses the history; to keep it, add --data FOLDER');
   announceReady(monitor, logs);
 }
 

@@ -13,7 +13,7 @@ export interface SnapshotsOptions {
   readonly settings: () => Settings;
   readonly userAgent: string;
   readonly log: Log;
-  readonly onSnapshot: (received: ReceivedSnapshot) => void;
+  readonly onSnapshot: (received: ReceivedSnapshot) => void | Promise<void>;
   readonly trials: TrialOptions;
   readonly onFeedEvent?: TrafficOpsFeedOptions['onEvent'];
 }
@@ -51,7 +51,7 @@ export class Snapshots {
       : null;
     // Checking a large snapshot and applying it each take a while, so polls and requests get to run in between.
     await setTimeout(1);
-    this.#options.onSnapshot({ snapshot, crConfigServices });
+    await this.#options.onSnapshot({ snapshot, crConfigServices });
   }
 
   #feedOptions(): TrafficOpsFeedOptions {

@@ -4,7 +4,6 @@ import { messageOf, stackOf } from '../common/log.ts';
 import { checkReplacement } from '../common/pem.ts';
 import { hostsOfSite, listedSites } from '../common/sites/listed-sites.ts';
 import { validityProblem } from '../common/traffic-ops/client-certificate.ts';
-import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { cdnFileName, keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
 import type { MonitorContext } from './fleet/context.ts';
@@ -12,6 +11,7 @@ import { CertificateFiles } from './fleet/sites/certificate-files.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Monitoring } from './monitoring.ts';
+import { CacheAccess } from './pipeline/cache-access.ts';
 import { ChangeNotifications, SITE_RECENT_MS } from './serve/change-notifications.ts';
 import { EventStream } from './serve/events.ts';
 import { readStaticPages, type StaticPages } from './serve/http/static-pages.ts';
@@ -36,7 +36,7 @@ export class TrafficMonitor {
   readonly #notifications = new ChangeNotifications();
   readonly #siteNotifications = new ChangeNotifications(undefined, SITE_RECENT_MS);
   readonly #credentials: CredentialFiles;
-  readonly #authorities: CacheAuthorities;
+  readonly #access: CacheAccess;
   /** Null without the key `site`. */
   readonly #siteFiles: CertificateFiles | null;
   #settings: Settings;
@@ -48,7 +48,12 @@ export class TrafficMonitor {
     this.#logs = logs;
     this.#events = new EventRing(settings.monitor.maxEvents);
     this.#eventStream = new EventStream(this.#events, identity.startedMs.toString(36));
-    this.#authorities = new CacheAuthorities(logs.for('poll'));
+    this.#access = new CacheAccess({
+      settings: () => this.#settings.monitor,
+      environment: process.env,
+      log: logs.for('poll'),
+      onChange: () => this.monitoring.applyAgain(),
+    });
     const { site } = settings.monitor;
     this.#siteFiles =
       site &&
@@ -82,7 +87,7 @@ export class TrafficMonitor {
     if (site && this.#siteFiles)
       await this.#serving.listenToSites(site.listener, this.#siteFiles.current.pem);
     this.#serving.sendMetrics(this.#settings);
-    await this.#authorities.follow(this.#settings.monitor.cachePollingCaFile);
+    await this.#access.start();
     await this.monitoring.start();
     this.#snapshots.feed.start();
     this.#credentials.start();
@@ -99,7 +104,7 @@ export class TrafficMonitor {
     this.#settings = settings;
     this.#events.setLimit(settings.monitor.maxEvents);
     this.#serving.sendMetrics(settings);
-    await this.#authorities.follow(settings.monitor.cachePollingCaFile);
+    await this.#access.reload();
     await this.monitoring.distributed?.sources.watch();
     this.#snapshots.reconfigure();
     this.monitoring.applyLatest();
@@ -124,9 +129,9 @@ export class TrafficMonitor {
     await this.#serving.stop();
     await this.monitoring.stop();
     this.#credentials.stop();
-    this.#authorities.stop();
     this.#siteFiles?.stop();
     await this.#snapshots.feed.stop();
+    await this.#access.stop();
   }
 
   /** Logs and counts an error, such as a failed reload. */
@@ -173,7 +178,10 @@ export class TrafficMonitor {
         needsNewSettings: (changes, signal) => sync.trial.needsNewSettings(changes, signal),
         isReleased: (id) => sync.isReleased(id),
       },
-      onSnapshot: (received) => this.monitoring.receive(received),
+      onSnapshot: async (received) => {
+        await this.#access.follow(received.snapshot.monitoring);
+        this.monitoring.receive(received);
+      },
       onFeedEvent: (event) => this.monitoring.causes.feedEvent(event),
     });
   }
@@ -184,7 +192,7 @@ export class TrafficMonitor {
       userAgent: formatUserAgent(identity),
       startedMs: identity.startedMs,
       settings: () => this.#settings,
-      secureContext: () => this.#authorities.context,
+      secureContext: () => this.#access.secureContext,
       siteFiles: this.#siteFiles,
       logs: this.#logs,
       notifyPeers: () => {
@@ -198,6 +206,7 @@ export class TrafficMonitor {
     const historyBytes = getHeapStatistics().heap_size_limit * HISTORY_HEAP_SHARE;
     return new Monitoring(context, {
       version: identity.version,
+      fill: (config) => this.#access.fill(config),
       statistics: new Statistics(context.self, context.onEvent, historyBytes),
       fetchSnapshot: () => this.#snapshots.feed.pollSoon(),
       ownReport: () => ({

@@ -55,11 +55,11 @@ class Helper {
     this.#process.channel?.unref();
   }
 
-  ask(name: string): Promise<HelperReply | null> {
+  ask(name: string, options: LookupAllOptions): Promise<HelperReply | null> {
     const id = this.#lookups++;
     return new Promise<HelperReply | null>((resolve) => {
       this.#waiting.set(id, resolve);
-      this.#process.send({ id, name, options: lookupOptions() });
+      this.#process.send({ id, name, options });
     }).finally(() => {
       this.#waiting.delete(id);
       this.#idle.refresh();
@@ -73,50 +73,47 @@ class Helper {
   }
 }
 
-/** The options that Node.js uses when it connects. */
-const lookupOptions = (): LookupAllOptions => ({
-  all: true,
-  hints: dns.ADDRCONFIG,
-  order: dns.getDefaultResultOrder(),
-});
-
 let helper: Helper | null = null;
 let running = 0;
 /** Each callback starts a lookup that waits for a thread. */
 const queue = new Set<() => void>();
 
-/** Returns the addresses of a name. Slow lookups of other names delay it by a fraction of a second at most. */
-export function resolveName(name: string): Promise<LookupAddress[]> {
-  if (running < OWN_THREADS) return resolveHere(name);
+/**
+ * Returns the addresses of a name. Slow lookups of other names delay it by a fraction of a second at most.
+ * @param hints by default as when Node.js connects: only the IP families that this host has
+ */
+export function resolveName(name: string, hints = dns.ADDRCONFIG): Promise<LookupAddress[]> {
+  const options: LookupAllOptions = { all: true, hints, order: dns.getDefaultResultOrder() };
+  if (running < OWN_THREADS) return resolveHere(name, options);
   return new Promise((resolve) => {
     const start = (resolver = resolveHere): void => {
       queue.delete(start);
       clearTimeout(timer);
-      resolve(resolver(name));
+      resolve(resolver(name, options));
     };
     const timer = setTimeout(start, MAX_WAIT_MS, resolveInHelper);
     queue.add(start);
   });
 }
 
-function resolveHere(name: string): Promise<LookupAddress[]> {
+function resolveHere(name: string, options: LookupAllOptions): Promise<LookupAddress[]> {
   running++;
   return new Promise<LookupAddress[]>((resolve, reject) => {
-    dns.lookup(name, lookupOptions(), (error, addresses) => (error ? reject(error) : resolve(addresses)));
+    dns.lookup(name, options, (error, addresses) => (error ? reject(error) : resolve(addresses)));
   }).finally(() => {
     if (--running < OWN_THREADS) queue.values().next().value?.();
   });
 }
 
-async function resolveInHelper(name: string): Promise<LookupAddress[]> {
+async function resolveInHelper(name: string, options: LookupAllOptions): Promise<LookupAddress[]> {
   let reply: HelperReply | null = null;
   try {
     if (helper === null || helper.isEnded) helper = new Helper();
-    reply = await helper.ask(name);
+    reply = await helper.ask(name, options);
   } catch {
     // There is no room for another process, so the lookup waits for a thread of this one.
   }
-  if (reply === null) return resolveHere(name);
+  if (reply === null) return resolveHere(name, options);
   if (reply.error !== null) throw Object.assign(new Error(reply.error.message), reply.error);
   return reply.addresses;
 }

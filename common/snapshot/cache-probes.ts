@@ -38,7 +38,13 @@ export function planProbes(
     return `its health.service.host becomes ${JSON.stringify(host)}, which is not a host name`;
   const probes: Probe[] = [];
   for (const family of families) {
-    const url = cacheUrl(healthTemplate(profile.pollingUrl), server, addresses, family);
+    const url = cacheUrl(
+      healthTemplate(profile.pollingUrl),
+      server,
+      addresses,
+      family,
+      server.managementAddress,
+    );
     if (!noop && !isHttpUrl(url)) return notHttp('health.polling.url', url);
     const probe: Probe = noop ? { kind: 'noop', family } : { kind: 'http', family, url };
     const service = profile.service && {
@@ -58,7 +64,8 @@ export function pollingProblem(
   profile: Profile | undefined,
   protocol: PollingProtocol,
 ): string | null {
-  const probes = planProbes(server, profile, protocol);
+  // The families of a cache that follows DNS are unknown until it is looked up.
+  const probes = planProbes(server, profile, server.followsDns ? 'both' : protocol);
   if (typeof probes === 'string') return probes;
   if (profile === undefined || POLLING_FORMATS.has(profile.pollingFormat)) return null;
   return `its profile "${profile.name}" has the unknown health.polling.format "${profile.pollingFormat}"`;

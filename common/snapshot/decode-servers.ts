@@ -19,12 +19,14 @@ import type {
   ServiceUrl,
 } from './monitoring.ts';
 import { type CacheParameter, PROTECTION_PARAMETERS } from './parameters.ts';
+import { parseStatuses, STATUSES_RULE } from './service-statuses.ts';
 import { decodeThresholds } from './thresholds.ts';
 
 /** Decodes one element of `trafficServers`. @throws FieldError */
 export function decodeCache(server: Fields): CacheServer {
   const name = server.string('hostName');
   server.setName(name);
+  const managementAddress = server.string('managementAddress');
   return {
     name: cacheName(name),
     fqdn: server.string('fqdn'),
@@ -37,6 +39,8 @@ export function decodeCache(server: Fields): CacheServer {
     hashId: server.string('hashId'),
     deliveryServices: assignedServices(server),
     interfaces: server.objects('interfaces').map(decodeInterface),
+    ...(server.boolean('followsDns') && { followsDns: true }),
+    ...(managementAddress !== '' && { managementAddress }),
   };
 }
 
@@ -180,6 +184,9 @@ export function decodeProfile(profile: Fields): Profile {
   };
   // These are shown, and may hold a URL that was pasted into the wrong parameter.
   const word = (key: CacheParameter): string => withoutCredentialsInText(text(key));
+  // Traffic Ops sends a value that consists of digits as a number.
+  const typed = (key: CacheParameter): string =>
+    typeof parameters.get(key) === 'number' ? String(parameters.get(key)) : text(key);
   const integerPart = (key: CacheParameter): number => {
     const value = parameters.has(key) ? parameters.get(key) : 0;
     if (typeof value === 'number' && Number.isFinite(value)) return Math.trunc(value);
@@ -193,7 +200,16 @@ export function decodeProfile(profile: Fields): Profile {
 
   const polling = splitCredentials(text('health.polling.url'));
   const host = word('health.service.host').trim();
-  const service = { ...splitCredentials(text('health.service.url').trim()), ...(host !== '' && { host }) };
+  const [listed, body] = [typed('health.service.status').trim(), typed('health.service.body')];
+  const statuses = parseStatuses(listed);
+  if (listed !== '' && statuses === undefined)
+    throw wrongType(placeOf('health.service.status'), listed, STATUSES_RULE);
+  const service = {
+    ...splitCredentials(text('health.service.url').trim()),
+    ...(host !== '' && { host }),
+    ...(statuses && { statuses }),
+    ...(body !== '' && { body }),
+  };
 
   return {
     name: profileName(name),

@@ -9,17 +9,21 @@ const authority = /^(https?):\/\/(\[[^\]]*\]|[^/?#:]*)(:\d*)?([/?#].*)?$/i;
 export const healthTemplate = (pollingUrl: string): string =>
   pollingUrl.replace(/application=(?:plugin\.remap|system)?/g, 'application=system');
 
+/** Returns an address or a host name as it stands in a URL. */
+export const urlHost = (address: string): string => (address.includes(':') ? `[${address}]` : address);
+
 /**
- * Builds a cache's URL from a template of its profile. `${hostname}` becomes the service address in that family,
- * which the cache must have. The server's port is added if the URL has none.
+ * Builds a cache's URL from a template of its profile. `${hostname}` becomes `address`, or else the service address
+ * in that family, which the cache must have. The server's port is added if the URL has none.
  */
 export function cacheUrl(
   template: string,
   server: CacheServer,
   addresses: ServiceAddresses,
   family: Family,
+  address = `${addresses[family]}`,
 ): string {
-  const host = family === 'ipv4' ? `${addresses.ipv4}` : `[${addresses.ipv6}]`;
+  const host = urlHost(address);
   const url = template.replace(placeholders, (placeholder) =>
     placeholder === '${hostname}' ? host : addresses.interfaceName,
   );

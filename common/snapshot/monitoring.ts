@@ -47,6 +47,10 @@ export interface CacheServer {
   readonly hashId: string;
   readonly deliveryServices: readonly DeliveryServiceId[];
   readonly interfaces: readonly NetworkInterface[];
+  /** Set if a CDN file lists it by `fqdn` alone. Each monitor then adds the addresses that it looks up. */
+  readonly followsDns?: true;
+  /** From a CDN file: the address or host name that replaces `${hostname}` in the polling URL. */
+  readonly managementAddress?: string;
 }
 
 export interface NetworkInterface {
@@ -107,13 +111,17 @@ export interface Profile {
   readonly parameterNames?: readonly string[];
 }
 
-/** A second URL of a cache, which must return 2xx or 3xx. */
+/** A second URL of a cache, which is requested as a client would. */
 export interface ServiceUrl {
   readonly url: string;
   /** The credentials of the URL as an `Authorization` header, if it has any. Never log or serve it. */
   readonly authorization?: string;
   /** `health.service.host`, which replaces the cache's FQDN as `Host` header and TLS name. */
   readonly host?: string;
+  /** `health.service.status`, as `parseStatuses` returns it. */
+  readonly statuses?: readonly string[];
+  /** `health.service.body`. */
+  readonly body?: string;
 }
 
 export type Comparator = '=' | '>' | '<' | '>=' | '<=';

@@ -64,7 +64,11 @@ export const MEASURED_STATS = [
   'loadavg5',
   'loadavg15',
   'queryTime',
+  'serviceTime',
 ] as const;
+
+/** Returns true for the times of a poll, which depend on the network as much as on the cache. */
+export const isTimeStat = (stat: string): boolean => stat === 'queryTime' || stat === 'serviceTime';
 
 /** Parameters of the caches' profiles, config file `rascal.properties`. */
 export const CACHE_PARAMETERS = [
@@ -73,6 +77,8 @@ export const CACHE_PARAMETERS = [
   'health.polling.type',
   'health.service.url',
   'health.service.host',
+  'health.service.status',
+  'health.service.body',
   'health.connection.timeout',
   'history.count',
   ...PROTECTION_PARAMETERS,

@@ -5,7 +5,7 @@ import type { CacheServer } from './monitoring.ts';
 export interface ServiceAddresses {
   /** Name of the first interface that has a service address; empty if none has. */
   readonly interfaceName: string;
-  /** Canonical dotted form without mask. */
+  /** Canonical dotted form without mask, or the `fqdn` of a cache that follows DNS and has no address yet. */
   readonly ipv4: string | null;
   /** The address as written in Traffic Ops, without the mask. */
   readonly ipv6: string | null;
@@ -18,9 +18,19 @@ export interface ServiceAddresses {
  * an IPv4 and an IPv6 address are found; a later one of the same family replaces the earlier one. An invalid
  * address makes the whole interface unusable.
  */
-export function findServiceAddresses(server: Pick<CacheServer, 'interfaces'>): ServiceAddresses {
+export function findServiceAddresses(
+  server: Pick<CacheServer, 'interfaces'> & Partial<CacheServer>,
+): ServiceAddresses {
   const service = server.interfaces.find((each) => each.addresses.some((address) => address.serviceAddress));
   if (service === undefined) {
+    // Polls by name fail like those over a broken path, so other monitors can overrule them.
+    if (server.followsDns)
+      return {
+        interfaceName: server.interfaces[0]?.name ?? '',
+        ipv4: server.fqdn ?? null,
+        ipv6: null,
+        problem: null,
+      };
     return { interfaceName: '', ipv4: null, ipv6: null, problem: 'no interface has a service address' };
   }
   let ipv4: string | null = null;

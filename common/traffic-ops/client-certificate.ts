@@ -17,6 +17,8 @@ export interface ClientCertificate {
   readonly expiresMs: number;
 }
 
+export type KeyPair = Pick<ClientCertificate, 'cert' | 'key'> & { readonly own: X509Certificate };
+
 /** A file, or a key of a Secret. */
 export interface PemSource {
   /** Identifies it in messages. */
@@ -27,19 +29,25 @@ export interface PemSource {
 /** The extended key usages "client auth" and "any". */
 const CLIENT_USAGES = ['1.3.6.1.5.5.7.3.2', '2.5.29.37.0'];
 
+/** @throws Error if TLS or Traffic Ops could not use them. See `parseKeyPair`. */
+export function parseClientCertificate(cert: PemSource, key: PemSource): ClientCertificate {
+  const { own, ...pem } = parseKeyPair(cert, key);
+  const user = userOf(own, cert.name);
+  return { ...pem, user, validFromMs: own.validFromDate.getTime(), expiresMs: own.validToDate.getTime() };
+}
+
 /**
- * Parses a certificate and its key, which may be in the same text in any order. It ignores the dates: see
+ * Parses a client's certificate and its key, which may be in the same text in any order. It ignores the dates: see
  * `validityProblem`.
  *
- * @throws Error if TLS or Traffic Ops could not use them. The message never quotes the texts.
+ * @throws Error if TLS could not use them. The message never quotes the texts.
  */
-export function parseClientCertificate(cert: PemSource, key: PemSource): ClientCertificate {
+export function parseKeyPair(cert: PemSource, key: PemSource): KeyPair {
   const chain = chainIn(cert);
   const privateKey = keyIn(key);
   const own = chain.find((one) => one.checkPrivateKey(privateKey));
   if (own === undefined)
     throw new Error(`the key in ${key.name} does not match the certificate in ${cert.name}: renew both`);
-  const user = userOf(own, cert.name);
   const { keyUsage = CLIENT_USAGES } = own;
   if (!keyUsage.some((usage) => CLIENT_USAGES.includes(usage)))
     throw new Error(`the certificate in ${cert.name} lacks the usage "client auth": issue one that has it`);
@@ -52,7 +60,7 @@ export function parseClientCertificate(cert: PemSource, key: PemSource): ClientC
   } catch (error) {
     throw new Error(`TLS cannot use the certificate in ${cert.name} (${messageOf(error)}): issue a new one`);
   }
-  return { ...pem, user, validFromMs: own.validFromDate.getTime(), expiresMs: own.validToDate.getTime() };
+  return { ...pem, own };
 }
 
 function chainIn({ name, text }: PemSource): X509Certificate[] {

@@ -106,6 +106,7 @@ describe('a monitor with a CDN file', () => {
     await until('readiness', async () => (await get(port, '/readyz')).status === 200, LIMIT_MS);
     await untilCodes(port, { 'edge-9': 404, 'edge-1': 503 });
     assert.doesNotMatch(npm.logTail, /Traffic Ops|backup/);
+    assert.match(npm.logTail, /a restart loses the history; to keep it, add --data FOLDER/);
   });
 
   it('serves verdicts and targets, and follows edits', async (t) => {
@@ -129,6 +130,15 @@ describe('a monitor with a CDN file', () => {
     for (const query of ['state=up', 'port=0', 'cachegroups=paris'])
       assert.equal((await get(port, `/api/targets?${query}`)).status, 400);
     assert.equal(JSON.parse((await get(port, '/api/overview')).text).capacityKbps, 0);
+    const { loadAverage, kbps } = JSON.parse((await get(port, '/api/cache?name=edge-2')).text);
+    assert.deepEqual([loadAverage, kbps], [null, null]);
+    const [, details] = await run(t, 'status', 'edge-2', '--url', `127.0.0.1:${port}`, '--timeout', '120');
+    assert.match(details, /^Service URL: +answered in .*answered +up +[\d,]+ +- +-$/ms);
+    const firstFailure = /^WARNING.*edge-3 down since the first poll: .*bad HTTP status: 500/m;
+    await until('the warning', () => firstFailure.test(monitor.stdout), LIMIT_MS);
+    assert.deepEqual((await get(port, '/metrics')).text.match(/^tm_down_cache.*/gm), [
+      'tm_down_cache{cache="edge-3",cachegroup="paris"} 1',
+    ]);
 
     fs.renameSync(file, `${file}.old`);
     write('cdn.yaml', drained(cdn));
@@ -223,6 +233,30 @@ describe('a monitor with a CDN file', () => {
       }
       assert.doesNotMatch(monitors.map(({ stdout, stderr }) => stdout + stderr).join(), /Traffic Ops/);
     });
+
+  it('keeps its history and the last good file in --data', async (t) => {
+    const [write, cdn, port] = [folderFor(t), await cdnFor(t), await freePort()];
+    const file = write('cdn.yaml', cdn);
+    const args = ['--cdn', file, '--listen', `127.0.0.1:${port}`, '--data', `${file}.d/new`];
+    assert.equal((await run(t, ...args, '--check'))[0], 0);
+    assert.equal(fs.existsSync(`${file}.d`), false);
+    const first = new MonitorChild(t, args);
+    await untilCodes(port, { 'edge-2': 200 });
+    write('cdn.yaml', drained(cdn));
+    await untilCodes(port, { 'edge-2': 503 });
+    first.signal('SIGINT');
+    await first.ended;
+    assert.doesNotMatch(first.stdout + first.stderr, /loses the history/);
+    write('cdn.yaml', 'broken');
+    new MonitorChild(t, args);
+    await untilCodes(port, { 'edge-1': 200, 'edge-2': 503 });
+    await until('the history', async () => (await timeline(port)).join().includes('→ ADMIN_DOWN'), LIMIT_MS);
+    for (const more of [[], ['--check']])
+      assert.match(
+        (await run(t, ...args, `--data=${file}/below`, ...more))[1],
+        /--data \S+ cannot be used: /,
+      );
+  });
 
   it('applies an edit of 20,000 caches', async (t) => {
     const [write, port] = [folderFor(t), await freePort()];

@@ -32,8 +32,18 @@ export function recipeBlock(language: string, page = RECIPE): string {
   return block.text;
 }
 
-/** Returns an nginx without an origin. Its files go into `folder`. */
-export function nginx(folder: string, port: number, host = '127.0.0.1'): BackgroundProgram {
+/**
+ * Returns an nginx without an origin. Its files go into `folder`.
+ * @param server the directives of its `server` block, other than `listen`
+ * @param listenOptions such as `ssl`
+ */
+export function nginx(
+  folder: string,
+  port: number,
+  host = '127.0.0.1',
+  server = recipeBlock('nginx'),
+  listenOptions = '',
+): BackgroundProgram {
   const config = path.join(folder, 'nginx.conf');
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (kind) => `${kind}_temp_path ${kind};`,
@@ -41,7 +51,7 @@ export function nginx(folder: string, port: number, host = '127.0.0.1'): Backgro
   fs.writeFileSync(
     config,
     `daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
-    http { access_log off; ${temporary.join(' ')} server { listen ${host}:${port}; ${recipeBlock('nginx')} } }`,
+    http { access_log off; ${temporary.join(' ')} server { listen ${host}:${port} ${listenOptions}; ${server} } }`,
   );
   return new BackgroundProgram('nginx', NGINX, ['-p', folder, '-c', config], folder);
 }
@@ -55,6 +65,12 @@ export function varnish(folder: string, port: number): BackgroundProgram {
   const args = ['-j', 'none', '-F', '-T', 'none', '-a', `127.0.0.1:${port}`, ...files, ...small];
   return new BackgroundProgram('varnish', VARNISH, args, folder);
 }
+
+/** The options for a node_exporter that has only what the recipe polls. */
+export const RECIPE_COLLECTORS: readonly string[] = [
+  '--collector.disable-defaults',
+  ...['loadavg', 'netdev', 'netclass'].map((name) => `--collector.${name}`),
+];
 
 /** Returns a node_exporter that also reports the series in the `.prom` files in `folder`. */
 export function nodeExporter(

@@ -13,7 +13,7 @@ import { freePort } from '../../sim/listening.ts';
 import { BackgroundProgram } from '../api/background-program.ts';
 import { commandsOf } from '../documents/runners.ts';
 import { startCommand } from '../documents/shell.ts';
-import { missingPrograms, nginx, nodeExporter, recipeBlock } from './cache-programs.ts';
+import { missingPrograms, nginx, nodeExporter, RECIPE_COLLECTORS, recipeBlock } from './cache-programs.ts';
 
 const POWER_DNS = '/usr/sbin/pdns_server';
 const PROMETHEUS = '/usr/bin/prometheus';
@@ -31,11 +31,6 @@ const CACHES = { 'edge-1': '127.68.2.10', 'edge-2': '127.68.2.11', 'edge-3': '12
 const CLIENTS = { london: '127.68.50.1', paris: '127.68.100.1' } as const;
 type Cache = keyof typeof CACHES;
 const ALL = Object.keys(CACHES) as Cache[];
-
-const COLLECTORS = [
-  '--collector.disable-defaults',
-  ...['loadavg', 'netdev', 'netclass'].map((name) => `--collector.${name}`),
-];
 
 describe('a CDN without Traffic Ops, as the docs describe it', { skip }, () => {
   const cleanUp = new AsyncDisposableStack();
@@ -108,7 +103,7 @@ describe('a CDN without Traffic Ops, as the docs describe it', { skip }, () => {
       const own = path.join(folder, cache);
       fs.mkdirSync(own);
       servers.set(cache, keep(nginx(own, ports.cache, CACHES[cache])));
-      keep(nodeExporter(own, ports.exporter, COLLECTORS, CACHES[cache]));
+      keep(nodeExporter(own, ports.exporter, RECIPE_COLLECTORS, CACHES[cache]));
     }
   }
 

@@ -60,6 +60,8 @@ export class SimulatedCache {
   hasClients = (): boolean => true;
   /** Returns true if only its service URL passes for this monitor. */
   lacksPayload = (_monitor: WorldMonitor, _family: Family): boolean => false;
+  /** Returns how much longer its service URL takes for this monitor. */
+  serviceDelayMs = (_monitor: WorldMonitor): number => 0;
   readonly #world: World;
   readonly #counters = { bytes: 1e12, shownBytes: 1e12, videoBytes: 1e9, responses: 1e6, errors: 0 };
   #countedMs: number;
@@ -101,6 +103,7 @@ export class SimulatedCache {
     this.errorShare = 0;
     this.videoKbps = 8;
     this.lacksPayload = () => false;
+    this.serviceDelayMs = () => 0;
   }
 
   /** Adds the traffic up to now to its counters. */
@@ -134,7 +137,8 @@ export class SimulatedCache {
     if (isError) this.#errorMs = clock.nowMs;
     const bytes = isError ? response(503) : response(200, isPayload ? this.#payload(target) : '');
     const pieces = state === 'trickling' ? TRICKLE_PIECES : 1;
-    const firstMs = state === 'slow' ? 0.75 * rules.timeoutMs : 1 + Math.round(10 * random());
+    const usualMs = state === 'slow' ? 0.75 * rules.timeoutMs : 1 + Math.round(10 * random());
+    const firstMs = usualMs + (isPayload ? 0 : this.serviceDelayMs(from));
     for (let piece = 0; piece < pieces; piece++) {
       const part = bytes.subarray((piece * bytes.length) / pieces, ((piece + 1) * bytes.length) / pieces);
       clock.after(firstMs + (2 * rules.timeoutMs * piece) / pieces, () => send(part));

@@ -121,6 +121,7 @@ export class SimulatedTrafficOps {
       'history.count': 5,
       'health.threshold.loadavg': '25',
       ...(queryTimeMs > 0 && { 'health.threshold.queryTime': queryTimeMs }),
+      'health.threshold.serviceTime': this.#world.rules.serviceTimeMs,
       ...(hasStatPolls && { [`health.threshold.${FAILED_DISKS}`]: '<1' }),
       ...(hasServiceUrl && { 'health.service.url': `http://\${hostname}:${PORTS.service}/health` }),
       'health.min.available.percent': protection.minPercent,

@@ -25,6 +25,8 @@ export interface Rules extends VerdictRules {
   readonly hasUiRoutes: boolean;
   /** The threshold on `queryTime`, or 0 for none. */
   readonly queryTimeMs: number;
+  /** The threshold on `serviceTime`, if any. It needs `hasServiceUrl`. */
+  readonly serviceTimeMs?: number;
   /** Above 0, each group is a site with up to this many groups. */
   readonly groupsPerSite: number;
   /** Keyed by group. The others poll over both IP families. */

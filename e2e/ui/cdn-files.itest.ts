@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import { test } from 'node:test';
+import { withCaches } from '../../common/snapshot/cdn-file/testing/examples.ts';
+import { until } from '../../common/testing/waiting.ts';
+import { MonitorChild } from '../../monitor/testing/monitor-child.ts';
+import { httpServer } from '../../monitor/testing/servers.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
@@ -18,4 +25,29 @@ test('the web UI names the monitors that have another CDN file', {
   const json = { ...JSON.parse((await folder.get('/api/overview')).text), differingFiles: ['tm-2', '<b>'] };
   await page.route('**/api/overview', (route) => route.fulfill({ json }));
   await page.locator('#notice-files', { hasText: 'differs from the copy on tm-2, <b>.' }).waitFor();
+});
+
+test('a cache without an exporter shows the time of its service URL, and no load', {
+  skip: missingBrowser ?? false,
+}, async (t) => {
+  const { port } = await httpServer(t, (_, response) => void setTimeout(() => response.end(), 1200));
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-ui-'));
+  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const file = path.join(folder, 'cdn.yaml');
+  fs.writeFileSync(
+    file,
+    withCaches(1)
+      .replace('127.1.0.0', `127.0.0.1, port: ${port}`)
+      .replace('cachegroups:', '    health.connection.timeout: 1m\n$&'),
+  );
+  const monitor = new MonitorChild(t, ['--cdn', file, '--listen', '127.0.0.1:0']);
+  await until('readiness', () => monitor.stdout.includes('ready after'), 180_000);
+  const browser = await launchBrowser();
+  t.after(() => browser.close());
+  const url = /the web UI is at (\S+)/.exec(monitor.stdout)?.[1];
+  const { page } = await openPage(browser, `${url}#caches?cache=edge-0`, desktop);
+  await page
+    .locator('.facts div', { hasText: /^Service URLanswered in [\d.]+ s$/ })
+    .waitFor({ state: 'attached' });
+  assert.deepEqual((await page.locator('.now div').allTextContents()).slice(0, 2), ['Load–', 'Sending–']);
 });

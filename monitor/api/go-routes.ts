@@ -145,6 +145,8 @@ const profileParameters = object(
     health_threshold: map(threshold, 'By statistic.'),
     'health.service.url': string(),
     'health.service.host': string(),
+    'health.service.status': string(),
+    'health.service.body': string(),
     ...Object.fromEntries(PROTECTION_PARAMETERS.map((name) => [name, anything('As it is in Traffic Ops.')])),
   },
 );

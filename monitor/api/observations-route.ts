@@ -127,7 +127,9 @@ export const findings: Shape<SentFindings> = object(
       firstMs: timeMs('The start of the first hold in the series'),
       untilMs: timeMs('The end of this hold'),
     }),
-    isOnlySlow: boolean('True if the cache passes all checks except the threshold on `queryTime`.'),
+    isOnlySlow: boolean(
+      'True if the cache passes all checks except the thresholds on `queryTime` and `serviceTime`.',
+    ),
     isDenied: boolean('True if the cache responded with a 4xx status.'),
     isTooSlow: boolean('True if the response began, but did not end within the timeout.'),
     upFrom: string('The group that reaches the cache while its poller does not.'),

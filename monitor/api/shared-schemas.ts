@@ -144,7 +144,7 @@ const pollerState = named(
       goodDurationMs: number('The duration of the last successful poll.'),
       goodPolls: natural('The number of successful polls.'),
     },
-    { shortError },
+    { shortError, serviceMs: number('The time that the service URL took in that poll, if there is one.') },
   ),
   'The health polls or the statistics polls of one cache.',
 );
@@ -221,7 +221,7 @@ export const recentPolls = list(
       timeMs: timeMs('The end of the poll'),
       isAvailable: boolean('The verdict after the poll.'),
       isAnswered: boolean('If false, load and traffic are those of the last successful poll.'),
-      loadAverage: nullable(number()),
+      loadAverage: nullable(number('Null for a cache without a payload. Its traffic is then unknown too.')),
       kbpsOut: number(),
       durationMs: number('At most 16,383.'),
     }),

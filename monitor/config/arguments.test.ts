@@ -18,6 +18,13 @@ describe('the command line', () => {
     assert.equal(parseArguments(['--opsCfg=a=b', '--config=c']).opsCfg, 'a=b');
   });
 
+  test('--data goes with either source, and needs a folder', () => {
+    assert.equal(parseArguments(['--cdn', '/y', '--data', '/d']).data, '/d');
+    assert.equal(parseCheckArguments(['--check', '--opsCfg=/o', '--config=/c', '--data=/d']).data, '/d');
+    for (const flag of ['--data', '--data='])
+      assert.throws(() => parseArguments(['--cdn', '/y', flag]), /--data needs a folder/);
+  });
+
   test('--cdn needs no other argument, and listens on loopback', () => {
     assert.deepEqual(parseArguments(['--cdn', '/y']), {
       opsCfg: '',
@@ -32,7 +39,7 @@ describe('the command line', () => {
   });
 
   const usage =
-    'usage: traffic-monitor --opsCfg FILE --config FILE, or --cdn FILE [--listen ADDRESS] [--config FILE]';
+    'usage: traffic-monitor --opsCfg FILE --config FILE, or --cdn FILE [--listen ADDRESS] [--data FOLDER] [--config FILE]';
   const wrong: [argv: string[], message: string][] = [
     [[], 'The --opsCfg argument is required, or --cdn to run without Traffic Ops'],
     [['--config', '/c'], 'The --opsCfg argument is required, or --cdn to run without Traffic Ops'],

@@ -8,6 +8,8 @@ export interface Arguments {
   readonly config: string;
   /** The values of `--cdn` and `--listen`, which replace `traffic_ops.cfg`. */
   readonly cdn?: { readonly file: string; readonly listen: string };
+  /** The value of `--data`, which replaces the paths of the backup files. */
+  readonly data?: string;
 }
 
 /** The arguments of `--check`. */
@@ -22,8 +24,8 @@ export interface CheckArguments extends Arguments {
 
 const usageOf = (command: string): string => `usage: ${command} --opsCfg FILE --config FILE`;
 
-const CDN_USAGE = '--cdn FILE [--listen ADDRESS] [--config FILE]';
-const DEFAULT_LISTEN = '127.0.0.1:8080';
+const CDN_USAGE = '--cdn FILE [--listen ADDRESS] [--data FOLDER] [--config FILE]';
+export const DEFAULT_LISTEN = '127.0.0.1:8080';
 
 /** The monitor's command name and help text. */
 export const MONITOR: Program = {
@@ -38,6 +40,7 @@ Polls the caches of a CDN and serves their availability to Traffic Router, as Ap
   --config FILE   traffic_monitor.cfg: logs, intervals, limits; {} is enough
   --cdn FILE      a YAML file that lists the caches, instead of Traffic Ops; see docs/cdn-file.md
   --listen ADDR   with --cdn: the address to serve on (default ${DEFAULT_LISTEN}; :8080 is every interface)
+  --data FOLDER   keep the history and the last good snapshot there, across restarts
   --check         check the files, log in to Traffic Ops, read the snapshot and exit; safe beside a running monitor
   --files-only    with --check: check only the files, without using the network
   --for-reload    with --files-only: only warn of expired certificates, which need not stop a reload
@@ -73,23 +76,25 @@ export function parseArguments(argv: readonly string[]): Arguments {
   const args = argv[Symbol.iterator]();
   for (const arg of args) {
     const { name, value } =
-      /^--?(?<name>opsCfg|config|cdn|listen)(?:=(?<value>.*))?$/s.exec(arg)?.groups ?? {};
+      /^--?(?<name>opsCfg|config|cdn|listen|data)(?:=(?<value>.*))?$/s.exec(arg)?.groups ?? {};
     if (name === undefined)
       throw new Error(`Unknown argument ${arg}; ${usageOf(startedAs(MONITOR))}, or ${CDN_USAGE}`);
     given.set(name, value ?? valueAfter(name, args.next().value));
   }
-  const { opsCfg = '', config = '', cdn = '', listen } = Object.fromEntries(given);
+  const { opsCfg = '', config = '', cdn = '', listen, data } = Object.fromEntries(given);
+  if (data === '') throw new Error('--data needs a folder');
+  const paths = { opsCfg, config, ...(data && { data }) };
   if (cdn !== '') {
     if (opsCfg !== '')
       throw new Error('use either --cdn or --opsCfg; traffic_ops.cfg can name the file in "cdnFile"');
-    return { opsCfg, config, cdn: { file: cdn, listen: checkedListen(listen ?? DEFAULT_LISTEN) } };
+    return { ...paths, cdn: { file: cdn, listen: checkedListen(listen ?? DEFAULT_LISTEN) } };
   }
   if (listen !== undefined)
     throw new Error('--listen needs --cdn; with --opsCfg, set "httpListener" in that file');
   if (opsCfg === '')
     throw new Error('The --opsCfg argument is required, or --cdn to run without Traffic Ops');
   if (config === '') throw new Error('The --config argument is required');
-  return { opsCfg, config };
+  return paths;
 }
 
 function checkedListen(address: string): string {
@@ -126,7 +131,7 @@ export function parseCheckArguments(argv: readonly string[]): CheckArguments {
 function valueAfter(name: string, arg: string | undefined): string {
   if (arg === undefined || arg.startsWith('-'))
     throw new Error(
-      `--${name} needs ${name === 'listen' ? 'an address' : 'a file'} after it; ${usageOf(startedAs(MONITOR))}, or ${CDN_USAGE}`,
+      `--${name} needs ${{ listen: 'an address', data: 'a folder' }[name] ?? 'a file'} after it; ${usageOf(startedAs(MONITOR))}, or ${CDN_USAGE}`,
     );
   return arg;
 }

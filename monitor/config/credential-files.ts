@@ -27,7 +27,7 @@ export type Credentials = Partial<Pick<OpsSettings, 'username' | 'password' | 'c
 export async function readCredentials(directory: string): Promise<Credentials> {
   if (directory === '') return {};
   const [username, password, ca] = await Promise.all(
-    ['username', 'password', 'ca.crt'].map((name) => textOf(path.join(directory, name))),
+    ['username', 'password', 'ca.crt'].map((name) => readSecretFile(path.join(directory, name))),
   );
   for (const [name, text = ''] of Object.entries({ username, password }))
     if (text.includes(UNDECODABLE))
@@ -36,7 +36,7 @@ export async function readCredentials(directory: string): Promise<Credentials> {
 }
 
 /** Removes the line end that editors and `--from-file` add. Spaces stay: a password may end with one. */
-async function textOf(file: string): Promise<string> {
+export async function readSecretFile(file: string): Promise<string> {
   return (await readText(file).catch(nullIfMissing))?.replace(/[\r\n]+$/, '') ?? '';
 }
 

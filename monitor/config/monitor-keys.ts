@@ -64,10 +64,25 @@ export const MONITOR_KEYS = {
     meaning: 'File of extra CA certificates for HTTPS polls of caches, not peers.',
     isNew: true,
   }),
+  cache_polling_cert_file: optionalString({
+    type: 'path',
+    meaning: 'Client certificate for caches and exporters that ask for one, with any intermediate ones.',
+    isNew: true,
+  }),
+  cache_polling_key_file: optionalString({
+    type: 'path',
+    meaning: 'The key of `cache_polling_cert_file`, unless that file has it.',
+    isNew: true,
+  }),
   cache_polling_protocol: protocol('both', {
     meaning:
       'IP family for polling caches: `both` (alternating), `ipv4only`, `ipv6only`, `ipv4forboth` or `ipv6forboth`. Caches are unavailable over an unpolled family, so routers answer no DNS queries for it. `…forboth` applies one result to both families, for monitors whose network lacks one.',
     inGo: '`…forboth` is refused.',
+  }),
+  cache_polling_secrets_dir: optionalString({
+    type: 'path',
+    meaning: 'Directory with the [passwords that URLs name](security.md#passwords-in-urls).',
+    isNew: true,
   }),
   crconfig_backup_file: string('/opt/traffic_monitor/crconfig.backup', {
     type: 'path',

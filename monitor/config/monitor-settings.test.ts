@@ -24,6 +24,9 @@ describe('traffic_monitor.cfg', () => {
     assert.deepEqual(parse('{}'), {
       bandwidthHistoryPolls: 0,
       cachePollingCaFile: null,
+      cachePollingCertFile: null,
+      cachePollingKeyFile: null,
+      cachePollingSecretsDir: null,
       cachePollingProtocol: 'both',
       crConfigBackupFile: '/opt/traffic_monitor/crconfig.backup',
       tmConfigBackupFile: '/opt/traffic_monitor/tmconfig.backup',
@@ -91,6 +94,9 @@ describe('traffic_monitor.cfg', () => {
     const settings = from({
       bandwidth_history_polls: 3,
       cache_polling_ca_file: '/ca.pem',
+      cache_polling_cert_file: '/cert.pem',
+      cache_polling_key_file: '/key.pem',
+      cache_polling_secrets_dir: '/secrets',
       cache_polling_protocol: 'IPv6Only',
       crconfig_backup_file: '/a',
       tmconfig_backup_file: '/b',
@@ -145,6 +151,9 @@ describe('traffic_monitor.cfg', () => {
     assert.deepEqual(settings, {
       bandwidthHistoryPolls: 3,
       cachePollingCaFile: '/ca.pem',
+      cachePollingCertFile: '/cert.pem',
+      cachePollingKeyFile: '/key.pem',
+      cachePollingSecretsDir: '/secrets',
       cachePollingProtocol: 'ipv6only',
       crConfigBackupFile: '/a',
       tmConfigBackupFile: '/b',

@@ -39,6 +39,8 @@ export function parseMonitorSettings(
   // Otherwise a developer who forgets the caches polls the whole CDN.
   if (values.developer_monitor !== null && values.developer_caches.length === 0)
     problems.push('"developer_monitor" needs "developer_caches": set both or neither');
+  if (values.cache_polling_key_file !== null && values.cache_polling_cert_file === null)
+    problems.push('"cache_polling_key_file" needs "cache_polling_cert_file": set both or neither');
   problems.push(...siteProblems(values));
   if (problems.length > 0) throw new SettingsError(file, problems);
   return Object.freeze({ ...settingsOf(values), ...warnings });
@@ -85,7 +87,10 @@ export const settingsOf = (values: MonitorValues) => ({
   bandwidthHistoryPolls: values.bandwidth_history_polls,
   /** Extra certificate authorities for caches, or null. */
   cachePollingCaFile: values.cache_polling_ca_file,
+  cachePollingCertFile: values.cache_polling_cert_file,
+  cachePollingKeyFile: values.cache_polling_key_file,
   cachePollingProtocol: values.cache_polling_protocol,
+  cachePollingSecretsDir: values.cache_polling_secrets_dir,
   crConfigBackupFile: values.crconfig_backup_file,
   tmConfigBackupFile: values.tmconfig_backup_file,
   crConfigHistoryCount: values.crconfig_history_count,

@@ -71,7 +71,8 @@ describe('docs/traffic-ops-parameters.md says whether a wrong value refuses the 
     for (const { names, lastColumn } of rowsOf(title)) {
       for (const name of names) {
         it(name, () => {
-          assert.equal(lastColumn.includes('a whole number: config refused'), isRefused(title, name, 7));
+          const refusesOnlyNumbers = isRefused(title, name, 7) && !isRefused(title, name, 'x');
+          assert.equal(lastColumn.includes('a whole number: config refused'), refusesOnlyNumbers);
           assert.equal(
             lastColumn.includes('config refused'),
             [7, 'x'].some((value) => isRefused(title, name, value)),

@@ -1,8 +1,9 @@
 import { access } from 'node:fs/promises';
 import { messageOf } from '../../common/log.ts';
 import type { Arguments } from './arguments.ts';
-import { contextWith } from './cache-authorities.ts';
+import { CacheTls } from './cache-tls.ts';
 import { type Credentials, readClientCertificate, readCredentials } from './credential-files.ts';
+import { backupFilesIn } from './data-folder.ts';
 import { MONITOR_KEYS } from './monitor-keys.ts';
 import { KEYS_WITH_CDN_FLAG, parseMonitorSettings } from './monitor-settings.ts';
 import { parseOpsSettings } from './ops-settings.ts';
@@ -37,10 +38,14 @@ export async function readStartSettings(
 
 /** Reads both files. @throws {SettingsError} if either is unreadable or invalid; then neither is used. */
 export async function readSettings(files: Arguments, environment: Environment = {}): Promise<SettingsRead> {
-  const { cdn } = files;
+  const { cdn, data } = files;
   const text = files.config === '' ? '{}' : await contentOf(files.config);
-  const monitor = parseMonitorSettings(text, files.config, cdn ? KEYS_WITH_CDN_FLAG : MONITOR_KEYS);
-  if (monitor.cachePollingCaFile !== null) await checkAuthorities(monitor.cachePollingCaFile, files.config);
+  const parsed = parseMonitorSettings(text, files.config, cdn ? KEYS_WITH_CDN_FLAG : MONITOR_KEYS);
+  const monitor = data === undefined ? parsed : Object.freeze({ ...parsed, ...backupFilesIn(data) });
+  // A monitor must not start without its certificates: it would report healthy caches as down.
+  await new CacheTls().load(monitor).catch((error: unknown) => {
+    throw new SettingsError(files.config, [messageOf(error)], { cause: error });
+  });
   const ops = cdn
     ? parseOpsSettings(JSON.stringify({ cdnFile: cdn.file, httpListener: cdn.listen }), 'the arguments')
     : await readOpsSettings(files.opsCfg, environment);
@@ -82,18 +87,6 @@ export async function hasSnapshot(monitor: MonitorSettings): Promise<boolean> {
   const files = [monitor.crConfigBackupFile, monitor.tmConfigBackupFile];
   const found = await Promise.allSettled(files.map((file) => access(file)));
   return found.every(({ status }) => status === 'fulfilled');
-}
-
-/** A monitor must not start without its certificate authorities: it would report healthy caches as down. */
-async function checkAuthorities(caFile: string, config: string): Promise<void> {
-  try {
-    contextWith(await readText(caFile));
-  } catch (error) {
-    const reason = messageOf(error);
-    throw new SettingsError(config, [`"cache_polling_ca_file": "${caFile}" cannot be used: ${reason}`], {
-      cause: error,
-    });
-  }
 }
 
 /** An empty variable counts as unset. */

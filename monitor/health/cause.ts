@@ -49,6 +49,8 @@ export interface PollError {
 export interface InterfaceProblem {
   readonly name: string;
   readonly kind: 'missing' | 'max-bandwidth';
+  /** As in `Vitals`. */
+  readonly existing?: string;
 }
 
 /** The result of asking other groups to poll a cache that this monitor cannot reach. */
@@ -83,7 +85,7 @@ export interface Findings {
   /** As in `PollError`. */
   readonly isTooSlow?: boolean | undefined;
   readonly isDenied?: boolean | undefined;
-  /** True if the cache passes all checks except the threshold on `queryTime`. */
+  /** True if the cache passes all checks except the thresholds on `queryTime` and `serviceTime`. */
   readonly isOnlySlow?: boolean | undefined;
   /** The group that reaches the cache while its poller does not. */
   readonly upFrom?: string | undefined;

@@ -1,3 +1,4 @@
+import { isTimeStat } from '../../common/snapshot/parameters.ts';
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { Cause, PollCause } from './cause.ts';
 import { type Hold, isActive, isEjected, nextHold, remainingHold } from './hold.ts';
@@ -98,7 +99,7 @@ export class Damping {
     const level = levelOf(cause);
     this.hold &&= remainingHold(this.hold, cache.protection, nowMs);
     // A slow poll says more about one network path than about the cache.
-    const isSlow = cause.kind === 'threshold' && cause.violation.stat === 'queryTime';
+    const isSlow = cause.kind === 'threshold' && isTimeStat(cause.violation.stat);
     const isFull = level === OVERLOADED && !isSlow && !isUnmeasured(cause);
     if (isFull && cache.protection.maxHoldMs > 0 && !isEjected(this.hold, nowMs))
       this.hold = nextHold(this.hold, null, cache, nowMs);

@@ -4,6 +4,7 @@ import { type Explanation, problem, seenBy, setTo, withNote } from './explanatio
 import { described, findingsOf } from './findings.ts';
 import { explainText, shortError } from './parse-status-text.ts';
 import {
+  existingNote,
   findingText,
   hasReason,
   INTERFACE_TEXTS,
@@ -52,7 +53,7 @@ function explainAnswer(cause: PollCause): Explanation {
   const [first, ...others] = cause.interfaces;
   if (first === undefined) return { summary: 'available' };
   const finding = `${INTERFACE_TEXTS[first.kind]}: interface ${first.name}`;
-  return problem([finding, ...others.map(interfaceText)].join('; '));
+  return problem([finding, ...others.map(interfaceText)].join('; ') + existingNote(cause.interfaces));
 }
 
 /** Appends a note to the text and the explanation of a cause. */

@@ -10,7 +10,7 @@ import { FAILED, PASSED } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { clientConnections, fastestInterfaceKbps, resultTimeMs } from './sample-values.ts';
 import { Streak } from './streak.ts';
-import { firstRawViolation, rawStat, type Violation } from './thresholds.ts';
+import { firstRawViolation, rawStat, timesOf, type Violation } from './thresholds.ts';
 import type { Averaging } from './traffic-window.ts';
 import type { PollEvaluation } from './verdict.ts';
 import { computeVitals, type Vitals } from './vitals.ts';
@@ -54,6 +54,10 @@ export interface PollerState {
   readonly goodDurationMs: number;
   /** The same without the time of the path to a far cache, in whole ms. */
   readonly queryTimeMs: number;
+  /** These three are those of the last successful poll. See `ParsedPoll`. */
+  readonly serviceMs: number | undefined;
+  readonly serviceTimeMs: number | undefined;
+  readonly certificateEndMs: number | undefined;
   readonly goodPolls: number;
   /** Failed polls since the last successful one. */
   readonly failures: number;
@@ -93,6 +97,9 @@ const NEVER_POLLED: PollerState = Object.freeze({
   spanMs: 0,
   goodDurationMs: 0,
   queryTimeMs: 0,
+  serviceMs: undefined,
+  serviceTimeMs: undefined,
+  certificateEndMs: undefined,
   goodPolls: 0,
   failures: 0,
   answeredOver: null,
@@ -169,7 +176,7 @@ export class LocalPolls implements PollResults {
   }
 
   #recordSample(cache: MonitoredCache, poll: ParsedPoll, sample: Sample): PollEvaluation {
-    const { poller, family, endMs, monotonicMs, durationMs, dateMs } = poll;
+    const { poller, family, endMs, monotonicMs, durationMs, dateMs, serviceTimeMs } = poll;
     const before = this[poller];
     const timeMs = resultTimeMs(sample, endMs);
     const timing = { timeMs, monotonicMs, durationMs, missedPolls: before.failures, dateMs };
@@ -188,6 +195,9 @@ export class LocalPolls implements PollResults {
     state.spanMs = spanMs(before, poll);
     state.vitals = vitals;
     state.queryTimeMs = queryTimeMs;
+    state.serviceMs = poll.serviceMs;
+    state.serviceTimeMs = serviceTimeMs;
+    state.certificateEndMs = poll.certificateEndMs;
     state.last = { endMs, durationMs, error: null };
     state.goodDurationMs = durationMs;
     state.goodPolls++;
@@ -201,7 +211,14 @@ export class LocalPolls implements PollResults {
     this.capacityKbps = fastestInterfaceKbps(sample) ?? this.capacityKbps;
     this.connections = clientConnections(sample) ?? this.connections;
     const { notAvailable } = sample;
-    return { kind: 'vitals', vitals, notAvailable, rawViolation: this.rawViolation, queryTimeMs };
+    return {
+      kind: 'vitals',
+      vitals,
+      notAvailable,
+      rawViolation: this.rawViolation,
+      queryTimeMs,
+      serviceTimeMs,
+    };
   }
 
   #bridge(stat: string, value: number | null): number | null {
@@ -250,10 +267,11 @@ const spanMs = ({ last }: PollerState, { endMs, durationMs }: ParsedPoll): numbe
   last === null ? 0 : endMs - durationMs - (last.endMs - last.durationMs);
 
 /** Rebuilds the findings of the last health poll. */
-export function lastEvaluation({ health: { vitals, last, queryTimeMs } }: PollResults): PollEvaluation {
+export function lastEvaluation({ health }: PollResults): PollEvaluation {
+  const { vitals, last } = health;
   if (vitals === null || last === null || last.error !== null)
     return { kind: 'error', reason: last?.error ?? 'not polled yet' };
-  return { kind: 'vitals', vitals, notAvailable: false, rawViolation: null, queryTimeMs };
+  return { kind: 'vitals', vitals, notAvailable: false, rawViolation: null, ...timesOf(health) };
 }
 
 /** Returns true if the last poll that was sent is recent enough to ignore one that could not be sent. */

@@ -31,6 +31,8 @@ export interface MonitoredCache extends HealthRules {
   readonly deliveryServices: readonly DeliveryServiceId[];
   /** Set if the cache belongs to another group, so that polls may cross a long and lossy link. */
   readonly isFar?: true;
+  /** Set for the format `none`. Its load and traffic of 0 are not measurements. */
+  readonly hasNoPayload?: true;
   /** Absent if its profile and the monitors' profile turn on no protection. */
   readonly protection?: Protection;
 }
@@ -62,6 +64,7 @@ export function planMonitoredCache(
     hasIpv6: addresses.ipv6 !== null,
     deliveryServices,
     ...(profile?.service && { hasServiceUrl: true }),
+    ...(profile?.pollingFormat === 'none' && { hasNoPayload: true }),
     ...(protection && { protection }),
   };
 }

@@ -25,4 +25,13 @@ export interface ParsedPoll {
   readonly outcome: Extract<ParseOutcome, { kind: 'sample' }> | ({ readonly kind: 'error' } & PollError);
   /** The part of the duration that the path to a far cache has cost. */
   readonly pathMs?: number | undefined;
+  /** The duration of the request to the service URL, if that has passed. It is not a part of `durationMs`. */
+  readonly serviceMs?: number | undefined;
+  /** The same without the time of the path, in whole ms. */
+  readonly serviceTimeMs?: number | undefined;
+  /** The end of the certificate, in ms since the epoch, if a URL is https. */
+  readonly certificateEndMs?: number | undefined;
 }
+
+/** Returns the time until both URLs of a poll had answered. This is the duration that people see. */
+export const wholeMs = (durationMs: number, serviceMs = 0): number => Math.max(durationMs, serviceMs);

@@ -2,6 +2,7 @@
 import type { CacheState } from './cache-state.ts';
 import type { PollResults } from './local-polls.ts';
 import type { PollerName } from './parsed-poll.ts';
+import { timesOf } from './thresholds.ts';
 import { type PollEvaluation, passesAllChecks } from './verdict.ts';
 
 /** Stat polls decide on their own once this many have run without a health poll in between (D138). */
@@ -16,10 +17,10 @@ export function withHealthVitals(
   poller: PollerName,
   evaluation: PollEvaluation,
 ): PollEvaluation {
-  const { isAnswering, vitals, queryTimeMs } = polls.health;
+  const { isAnswering, vitals } = polls.health;
   if (poller === 'health' || evaluation.kind === 'error' || vitals === null) return evaluation;
   if (!isAnswering || isHealthPollStale(polls)) return evaluation;
-  return { ...evaluation, vitals, queryTimeMs };
+  return { ...evaluation, vitals, ...timesOf(polls.health) };
 }
 
 /**

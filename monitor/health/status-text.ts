@@ -48,6 +48,19 @@ export const INTERFACE_TEXTS: Readonly<Record<InterfaceProblem['kind'], string>>
 export const interfaceText = ({ name, kind }: InterfaceProblem): string =>
   `${name}: ${INTERFACE_TEXTS[kind]}`;
 
+/** Names the interfaces that a cache has, if it lacks a monitored one. The Go monitor's texts leave them out. */
+export function existingNote(problems: readonly InterfaceProblem[]): string {
+  const existing = problems.find((one) => one.existing !== undefined)?.existing;
+  return existing === undefined ? '' : ` (the cache reports ${existing})`;
+}
+
+/** Returns the status for logs. It has `existingNote`, which the reason of a failed poll includes already. */
+export function statusWithAdvice(verdict: { readonly cause: Cause } | null): string {
+  const { cause = NO_CAUSE } = verdict ?? {};
+  const lacksNote = 'interfaces' in cause && cause.kind !== 'poll-failed';
+  return causeText(cause) + (lacksNote ? existingNote(cause.interfaces) : '');
+}
+
 /** Returns the status without its first word, e.g. `loadavg too high (30.50 > 25.00)`. */
 export const reasonText = (cause: PollCause): string =>
   [findingText(cause), ...cause.interfaces.map(interfaceText)].join('; ');

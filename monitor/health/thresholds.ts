@@ -65,11 +65,27 @@ export function parseStatNumber(value: unknown): number | null {
   return typeof value === 'string' && DECIMAL.test(value) ? withSign(Number(value)) : null;
 }
 
-/** The inputs of the computed stats. */
-export interface PollMetrics {
-  readonly vitals: Load;
-  /** Duration of the poll, in whole ms. */
+/** The durations of a poll's requests, in whole ms, without the time of the path to a far cache. */
+export interface PollTimes {
   readonly queryTimeMs: number;
+  /** Undefined without a service URL. */
+  readonly serviceTimeMs?: number | undefined;
+}
+
+/** Returns the shorter of each time, so that it takes two slow polls in a row to violate a threshold. */
+export const fasterTimes = (now: PollTimes, before: PollTimes | undefined): PollTimes => ({
+  queryTimeMs: Math.min(now.queryTimeMs, before?.queryTimeMs ?? 0),
+  serviceTimeMs: now.serviceTimeMs && Math.min(now.serviceTimeMs, before?.serviceTimeMs ?? 0),
+});
+
+export const timesOf = ({ queryTimeMs, serviceTimeMs }: PollTimes): PollTimes => ({
+  queryTimeMs,
+  serviceTimeMs,
+});
+
+/** The inputs of the computed stats. */
+export interface PollMetrics extends PollTimes {
+  readonly vitals: Load;
 }
 
 type Compute = (metrics: PollMetrics) => number | undefined;
@@ -90,6 +106,7 @@ const MEASURED: Readonly<Record<(typeof MEASURED_STATS)[number], Compute>> = {
   loadavg5: ({ vitals }) => known(vitals.loadAverage5),
   loadavg15: ({ vitals }) => known(vitals.loadAverage15),
   queryTime: ({ queryTimeMs }) => queryTimeMs,
+  serviceTime: ({ serviceTimeMs }) => serviceTimeMs,
 };
 
 const NUMERIC_STATS: ReadonlyMap<string, Compute> = new Map<string, Compute>([

@@ -21,6 +21,7 @@ import { isPolledOver, type MonitoredCache } from './monitored-cache.ts';
 import { despiteOverload } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { defersToHealthPolls, withHealthVitals } from './poller-precedence.ts';
+import { fasterTimes, timesOf } from './thresholds.ts';
 import {
   checkPoll,
   DOWN,
@@ -172,11 +173,10 @@ export class TrackedCache implements CacheState {
     const cache = this.monitored;
     const isShared = rules.isShared && cache.status === 'REPORTED';
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
-    const lastQueryTimeMs = this.polls[poller].queryTimeMs;
-    const mayHaveWaited = isShared && this.#mayHaveWaited(family);
+    const lastTimes = isShared && this.#mayHaveWaited(family) ? timesOf(this.polls[poller]) : null;
     let evaluation = this.polls.record(cache, poll);
-    if (mayHaveWaited && evaluation.kind === 'vitals')
-      evaluation = { ...evaluation, queryTimeMs: Math.min(evaluation.queryTimeMs, lastQueryTimeMs) };
+    if (lastTimes !== null && evaluation.kind === 'vitals')
+      evaluation = { ...evaluation, ...fasterTimes(evaluation, lastTimes) };
     const isOutdated = this.#isOutdated(poll);
     if (poller === 'health') this.#wasOutdated = isOutdated;
     const effective = withHealthVitals(this.polls, poller, evaluation);

@@ -1,6 +1,7 @@
 /** Decides whether a cache is up or down after a poll, and why. Start at `judge`. */
 
 import type { NetworkInterface, ServerStatus, Threshold } from '../../common/snapshot/monitoring.ts';
+import { isTimeStat } from '../../common/snapshot/parameters.ts';
 import {
   type Family,
   POLLING_PROTOCOLS,
@@ -17,8 +18,8 @@ import {
   type ServerFinding,
 } from './cause.ts';
 import { reachedFrom } from './findings.ts';
-import { statusText, UNMEASURED } from './status-text.ts';
-import { firstViolation, type Violation } from './thresholds.ts';
+import { existingNote, statusText, UNMEASURED } from './status-text.ts';
+import { firstViolation, type PollTimes, type Violation } from './thresholds.ts';
 import { interfaceVitals, type Vitals } from './vitals.ts';
 
 /** The availability of a cache, with its reason. */
@@ -45,16 +46,14 @@ export interface HealthRules {
 
 /** The findings of one poll. */
 export type PollEvaluation =
-  | {
+  | (PollTimes & {
       readonly kind: 'vitals';
       readonly vitals: Vitals;
       /** The cache asked not to be used. */
       readonly notAvailable: boolean;
       /** The violated threshold on a payload statistic, or null if there is none. */
       readonly rawViolation: Violation | null;
-      /** Duration of the poll, in whole ms. */
-      readonly queryTimeMs: number;
-    }
+    })
   /** The poll failed, or its response could not be parsed. */
   | ({ readonly kind: 'error'; readonly second?: SecondOpinion } & PollError);
 
@@ -131,7 +130,7 @@ export function checkPoll(cache: HealthRules, evaluation: PollEvaluation): PollC
     const names = interfaces.flatMap(({ name, kind }) => (kind === 'missing' ? [name] : [])).join(', ');
     return {
       kind: 'poll-failed',
-      reason: `${UNMEASURED}it lacks interface ${names}`,
+      reason: `${UNMEASURED}it lacks interface ${names}${existingNote(interfaces)}`,
       isServing: true,
       second: null,
       interfaces,
@@ -157,7 +156,7 @@ function checkServer(cache: HealthRules, evaluation: PollEvaluation): ServerFind
   if (evaluation.notAvailable) return { kind: 'not-available' };
   const violation = firstViolation(cache.computedThresholds, evaluation) ?? evaluation.rawViolation;
   if (violation === null) return HEALTHY;
-  const others = cache.computedThresholds.filter(({ stat }) => stat !== 'queryTime');
+  const others = cache.computedThresholds.filter(({ stat }) => !isTimeStat(stat));
   const isOnlySlow = (firstViolation(others, evaluation) ?? evaluation.rawViolation) === null;
   return { kind: 'threshold', violation, ...(isOnlySlow && { isOnlySlow }) };
 }
@@ -167,7 +166,9 @@ function checkInterfaces(cache: HealthRules, evaluation: PollEvaluation): readon
   if (evaluation.kind === 'error' && (evaluation.second?.upFrom ?? null) !== null) return problems;
   for (const { name, maxBandwidth } of cache.monitoredInterfaces) {
     const found = evaluation.kind === 'vitals' ? interfaceVitals(evaluation.vitals, name) : undefined;
-    if (found === undefined) problems = [...problems, { name, kind: 'missing' }];
+    const existing = evaluation.kind === 'vitals' ? evaluation.vitals.existing : undefined;
+    if (found === undefined)
+      problems = [...problems, { name, kind: 'missing', ...(existing && { existing }) }];
     else if (maxBandwidth !== null && found.kbpsOut > maxBandwidth)
       problems = [...problems, { name, kind: 'max-bandwidth' }];
   }

@@ -41,6 +41,7 @@ describe('the vitals of a cache', () => {
     const { traffic: _, ...metrics } = after(eth0, counted(5_000_000n));
     assert.deepEqual(metrics, {
       timeMs: 0,
+      existing: undefined,
       loadAverage: 1,
       loadAverage5: 2,
       loadAverage15: 3,
@@ -159,10 +160,20 @@ describe('the vitals of a cache', () => {
   });
 
   it('are only the load if no interface is monitored', () => {
-    for (const vitals of [after([], sent(0n), sent(125_000n)), after(eth0, sampleOf(), sampleOf())]) {
+    for (const [vitals, existing] of [
+      [after([], sent(0n), sent(125_000n)), undefined],
+      [after(eth0, sampleOf(), sampleOf()), 'no interface'],
+    ] as const) {
       const { traffic: _, ...metrics } = vitals;
       const loads = { loadAverage: 1, loadAverage5: 2, loadAverage15: 3 };
-      assert.deepEqual(metrics, { timeMs: SECOND, ...loads, kbpsOut: 0, maxKbps: 0, interfaces: [] });
+      assert.deepEqual(metrics, {
+        timeMs: SECOND,
+        ...loads,
+        kbpsOut: 0,
+        maxKbps: 0,
+        interfaces: [],
+        existing,
+      });
     }
   });
 

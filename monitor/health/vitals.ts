@@ -1,5 +1,6 @@
 /** Computes the load and bandwidth of a cache from the counters in its responses. Start at `computeVitals`. */
 
+import { andMore, truncated } from '../../common/message-text.ts';
 import type { InterfaceCounters, Sample } from '../parse/sample.ts';
 import { REMEMBERED_POLLS } from './last-values.ts';
 import { type Averaging, type Reading, TrafficWindow } from './traffic-window.ts';
@@ -21,6 +22,8 @@ export interface Vitals extends Load {
   readonly timeMs: number;
   /** The monitored interfaces found in the response. A short list takes less memory than a map. */
   readonly interfaces: readonly InterfaceVitals[];
+  /** Lists the interfaces of the response, if it lacks a monitored one. */
+  readonly existing?: string | undefined;
   /** The readings behind the rates. The next poll modifies this object. */
   readonly traffic: TrafficWindow;
 }
@@ -88,9 +91,19 @@ export function computeVitals(
     kbpsOut: traffic.totalKbps,
     maxKbps,
     interfaces,
+    existing: interfaces.length < monitored.length ? interfaceList(sample) : undefined,
     traffic,
   };
 }
+
+/** Lists the interfaces for a message. Those that have sent most come first, because a host may have hundreds. */
+export function interfaceList({ interfaces }: Sample): string {
+  const bySent = [...interfaces].sort(([, a], [, b]) => Number(b.bytesOut - a.bytesOut));
+  const names = bySent.slice(0, MAX_LISTED).map(([name]) => truncated(name, 32));
+  return names.sort().join(', ') + andMore(interfaces.size - MAX_LISTED) || 'no interface';
+}
+
+const MAX_LISTED = 8;
 
 /** A link without a speed that sends nothing has no carrier. It adds no capacity, and the other links still count. */
 function linkSpeed(

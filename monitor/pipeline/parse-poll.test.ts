@@ -65,6 +65,9 @@ describe('the result of a finished poll', () => {
       durationMs: 4.5,
       dateMs: undefined,
       pathMs: undefined,
+      serviceMs: undefined,
+      serviceTimeMs: undefined,
+      certificateEndMs: undefined,
       isTooLarge: undefined,
     });
   });

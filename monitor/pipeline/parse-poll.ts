@@ -25,7 +25,10 @@ export function parseResult(
   const { cache } = target;
   if (outcome.kind === 'failure') {
     const url = outcome.failure.url ?? (probe.kind === 'http' ? probe.url : '');
-    return failed(`id ${cache} url ${url} fetch error: ${outcome.failure.text}`);
+    const { text, untrusted } = outcome.failure;
+    return failed(
+      `id ${cache} url ${url} fetch error: ${text}${untrusted ? ` (${TLS_ADVICE[untrusted]})` : ''}`,
+    );
   }
   const format = formatNamed(target.format);
   if (format === undefined) return failed(unknownFormatReason(target.format));
@@ -33,6 +36,11 @@ export function parseResult(
   const payload = { cache, body, contentType, shapes, isHealthPoll: poller === 'health' };
   return format.read?.(payload) ?? oneStep(() => format.parse(payload));
 }
+
+const TLS_ADVICE = {
+  server: 'add its CA to cache_polling_ca_file, and let it send any intermediate certificates',
+  client: 'set cache_polling_cert_file to a certificate that it accepts',
+} as const;
 
 const failed = (reason: string): Work<ParseOutcome> => oneStep(() => ({ kind: 'error', reason }));
 
@@ -42,9 +50,10 @@ export function toParsedPoll(
   poller: PollerName,
   parsed: ParseOutcome,
 ): ParsedPoll {
+  const answer = outcome.kind === 'answer' ? outcome : undefined;
+  const { sentMs, service } = answer ?? {};
   // If the event loop stalled, the answer arrived before it was read, and rates need the earlier time. It
   // cannot have arrived before the request was sent.
-  const sentMs = outcome.kind === 'answer' ? outcome.sentMs : undefined;
   const ageMs = sentMs === undefined ? stalledMs : Math.min(stalledMs, monotonicMs - sentMs);
   return {
     cache: target.cache,
@@ -53,8 +62,11 @@ export function toParsedPoll(
     endMs: Math.round(endMs - ageMs),
     monotonicMs: monotonicMs - ageMs,
     durationMs,
-    dateMs: outcome.kind === 'answer' ? outcome.dateMs : undefined,
-    pathMs: outcome.kind === 'answer' ? outcome.pathMs : undefined,
+    dateMs: answer?.dateMs,
+    pathMs: answer?.pathMs,
+    serviceMs: service?.durationMs,
+    serviceTimeMs: service && Math.max(0, Math.trunc(service.durationMs - service.pathMs)),
+    certificateEndMs: answer?.certificateEndMs,
     isTooLarge: parsed.kind === 'error' ? parsed.isTooLarge : undefined,
     outcome: parsed.kind === 'error' ? { kind: 'error', ...errorOf(parsed.reason, probe, outcome) } : parsed,
   };

@@ -9,7 +9,7 @@ import type { CacheStates } from '../health/cache-states.ts';
 import { needsOtherFamily, retryDelayMs } from '../health/early-polls.ts';
 import { isLastSentPollRecent } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
+import { type ParsedPoll, type PollerName, wholeMs } from '../health/parsed-poll.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
@@ -21,6 +21,7 @@ import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import { CostlyCaches } from './costly-caches.ts';
+import { FirstFailures } from './first-failures.ts';
 import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
 import type { PollReview } from './poll-review.ts';
 import { StatRecorder } from './stat-recorder.ts';
@@ -72,6 +73,7 @@ export class PollProcessor {
   readonly #throttle = new LogThrottle();
   readonly #stats: StatRecorder;
   readonly #thresholds: ThresholdWarnings;
+  readonly #firstFailures: FirstFailures;
   readonly #pollers: Readonly<Record<PollerName, CachePoller>>;
   #intervalsMs: Readonly<Record<PollerName, number>> = { health: 0, stat: 0 };
   #size = 0;
@@ -82,6 +84,7 @@ export class PollProcessor {
     this.costly = new CostlyCaches(options.onWarning);
     this.#stats = new StatRecorder({ ...options, costly: this.costly });
     this.#thresholds = new ThresholdWarnings(options.onWarning);
+    this.#firstFailures = new FirstFailures(options.onWarning);
     this.#pollers = { health: this.#newPoller('health'), stat: this.#newPoller('stat') };
   }
 
@@ -123,6 +126,7 @@ export class PollProcessor {
 
   stop(): void {
     this.#isStopped = true;
+    this.#firstFailures.stop();
     this.#pollers.health.stop();
     this.#pollers.stat.stop();
   }
@@ -201,7 +205,11 @@ export class PollProcessor {
     const state = states.get(cache);
     const failure = failureOf(result, parsed);
     if (state !== undefined)
-      this.counters[poller].ended(state.monitored.server.cachegroup, result.durationMs, failure);
+      this.counters[poller].ended(
+        state.monitored.server.cachegroup,
+        wholeMs(parsed.durationMs, parsed.serviceMs),
+        failure,
+      );
     // The connection may lead to something that is not the cache, such as a proxy's maintenance page.
     if (failure === 'parse') this.#pollers[poller].reconnect(cache);
     // An old connection of the other poller or IP family would bring back a cache that accepts no new ones.
@@ -235,6 +243,7 @@ export class PollProcessor {
     if (states.record(poll)) notifyPeers();
     review?.polled(poll, responseOf(result));
     this.#thresholds.review(states.polledLocally, result.monotonicMs);
+    this.#firstFailures.review(state);
     if (state.undecidedFamily !== null) this.#pollAgain(state, durationMs);
     if (poll.poller === 'stat') {
       // The statistics of a good answer take long, so `#handleQueued` records them in steps.
@@ -248,9 +257,9 @@ export class PollProcessor {
       timeMs: endMs,
       isAvailable: verdict?.isAvailable ?? false,
       isAnswered: outcome.kind === 'sample',
-      loadAverage: health.vitals?.loadAverage ?? 0,
+      loadAverage: state.monitored.hasNoPayload ? null : (health.vitals?.loadAverage ?? 0),
       kbpsOut: health.vitals?.kbpsOut ?? 0,
-      durationMs,
+      durationMs: wholeMs(durationMs, poll.serviceMs),
     });
   }
 

@@ -8,6 +8,7 @@ import { warningText } from '../../common/snapshot/warning.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ExtraPolls } from '../fleet/extra-polls.ts';
 import type { ExtraPollResult } from '../fleet/verdicts/messages.ts';
+import { explain } from '../health/explain.ts';
 import { statusText } from '../health/status-text.ts';
 import { planTarget, sameTarget, statTarget } from '../poll/poll-targets.ts';
 import { monitorConfigParts } from '../serve/config-documents.ts';
@@ -55,6 +56,17 @@ describe('health.service.url', () => {
     assert.deepEqual(targetWith(url).probes[0]?.service, service);
     const served = [...monitorConfigParts(snapshotWith({ 'health.service.url': url }).monitoring)].join('');
     assert.ok(served.includes('"health.service.url":"http://${hostname}:81/"'), served);
+  });
+
+  it('takes its status codes and its text as Traffic Ops sends them', () => {
+    const serviceWith = (status: unknown, body: unknown = '') =>
+      profileWith({ 'health.service.url': 'u', 'health.service.status': status, 'health.service.body': body })
+        .service;
+    assert.deepEqual(serviceWith(204, 42), { url: 'u', statuses: ['204'], body: '42' });
+    assert.deepEqual(serviceWith(' 3XX, 200 204,'), { url: 'u', statuses: ['200', '204', '3xx'] });
+    assert.deepEqual(serviceWith(''), { url: 'u' });
+    for (const status of ['ok', 99, '200-299', ','])
+      assert.throws(() => serviceWith(status), /health\.service\.status.*a list of status codes/);
   });
 
   it('makes a new target when it changes', () => {
@@ -204,4 +216,27 @@ describe('health.service.url', () => {
       assert.deepEqual([check?.evaluation.kind, check?.response], ['error', 'some']);
     });
   }
+});
+
+it('a wrong interface is logged with those that exist, and explained, but the status stays as in Go', async (t) => {
+  const payload = {
+    ats: {},
+    system: {
+      'inf.name': 'eth0',
+      'inf.speed': 1000,
+      'proc.net.dev': 'eth0:1 1 0 0 0 0 0 0 1 1 0 0 0 0 0 0',
+      'proc.loadavg': '0.1 0.1 0.1 1/1 1',
+    },
+  };
+  const { port } = await httpServer(t, (_, response) =>
+    response.setHeader('content-type', 'text/json').end(JSON.stringify(payload)),
+  );
+  const { apply, states, warnings } = pollingOf(t);
+  apply({ ...at('127.0.0.1'), port });
+  const isLogged = (line: string): boolean =>
+    /^edge-1 down since the first poll: .*bond0: not found .*\(the cache reports eth0\)$/.test(line);
+  await until('the warning', () => warnings.some(isLogged));
+  const { verdict } = states.get(edge1) ?? assert.fail();
+  assert.equal(statusText(verdict), 'REPORTED - available; bond0: not found in polled data');
+  assert.match(explain(verdict?.cause).summary, /interface bond0 \(the cache reports eth0\)$/);
 });

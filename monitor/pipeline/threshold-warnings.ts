@@ -62,7 +62,8 @@ function* uncheckedThresholds({ monitored, polls }: CacheState): Generator<[stat
   const awaitsRate = vitals.maxKbps > 0 && vitals.kbpsOut === 0;
   for (const { stat } of monitored.computedThresholds) {
     if (awaitsRate && isBandwidthStat(stat)) continue;
-    if (checkedStat(stat, { vitals, queryTimeMs: 0 }) === undefined) yield [stat, whyUnchecked(stat)];
+    if (checkedStat(stat, { vitals, queryTimeMs: 0, serviceTimeMs: 0 }) === undefined)
+      yield [stat, whyUnchecked(stat)];
   }
   for (const { stat } of monitored.rawThresholds) {
     if (polls.lacksStatPolls) yield [stat, "stat polls fail; see the error in the cache's details"];

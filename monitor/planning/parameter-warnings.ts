@@ -52,9 +52,13 @@ export function parameterWarnings(monitoring: MonitoringConfig): readonly Warnin
     [
       ...parameterNames.map((one) => nameProblem(one, CACHES, MONITORS)),
       ...thresholds.map(thresholdProblem),
-      !parameterNames.includes('health.service.url') && parameterNames.includes('health.service.host')
-        ? 'health.service.host has no effect without health.service.url'
-        : null,
+      ...parameterNames
+        .filter((one) => one.startsWith('health.service.') && isKnown(one, CACHES))
+        .map((one) =>
+          parameterNames.includes('health.service.url')
+            ? null
+            : `${one} has no effect without health.service.url`,
+        ),
     ]
       .filter((problem) => problem !== null)
       .map((problem) => inProfile(name, withoutCredentialsInText(problem))),

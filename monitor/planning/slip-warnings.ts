@@ -2,7 +2,7 @@
 
 import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
-import type { MonitorParameter } from '../../common/snapshot/parameters.ts';
+import { isTimeStat, type MonitorParameter } from '../../common/snapshot/parameters.ts';
 import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import { protectionOf } from '../health/protection.ts';
 
@@ -34,7 +34,7 @@ const INTERVALS: readonly MonitorParameter[] = [
 
 /** An interval or a timeout of up to this many ms is more likely a number of seconds. */
 const MAX_SECONDS = 120;
-/** The same for `queryTime`, where 20 ms can be meant for a nearby cache. */
+/** The same for `queryTime` and `serviceTime`, where 20 ms can be meant for a nearby cache. */
 const MAX_QUERY_SECONDS = 15;
 /** The same for a hold, which may be meant to last an hour. */
 const MAX_HOLD_SECONDS = 3600;
@@ -69,7 +69,7 @@ function unitSlips(profile: Profile, config: MonitoringConfig): (string | null)[
 
 function thresholdSlip(stat: string, value: number): string | null {
   const name = `health.threshold.${stat}`;
-  if (stat === 'queryTime') return inSeconds(name, value, MAX_QUERY_SECONDS);
+  if (isTimeStat(stat)) return inSeconds(name, value, MAX_QUERY_SECONDS);
   const unit = BANDWIDTH_UNITS.get(stat);
   if (unit === undefined || !Number.isFinite(value) || !isOddBandwidth(value * unit.kbps)) return null;
   return `${name} means ${bandwidthText(value * unit.kbps)}, because its unit is ${unit.name}; check the unit`;

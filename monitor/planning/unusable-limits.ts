@@ -2,6 +2,7 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile, Threshold } from '../../common/snapshot/monitoring.ts';
+import { isTimeStat } from '../../common/snapshot/parameters.ts';
 import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { hasFixedValues } from '../parse/formats.ts';
@@ -35,9 +36,11 @@ const unmeasured = (limit: string, { pollingFormat }: Profile): string =>
 
 function thresholdProblem({ stat, comparator, value }: Threshold, profile: Profile): string | null {
   const name = `health.threshold.${stat}`;
-  if (stat !== 'queryTime') return hasFixedValues(profile.pollingFormat) ? unmeasured(name, profile) : null;
-  if (isNoop(profile))
-    return `${name} has no effect: it times only health.polling.url, which is not requested; use health.connection.timeout to limit health.service.url`;
+  if (!isTimeStat(stat)) return hasFixedValues(profile.pollingFormat) ? unmeasured(name, profile) : null;
+  if (stat === 'serviceTime' && profile.service === undefined)
+    return `${name} has no effect without health.service.url`;
+  if (stat === 'queryTime' && isNoop(profile))
+    return `${name} has no effect: it times only health.polling.url, which is not requested; use health.threshold.serviceTime to limit health.service.url`;
   const timeoutMs = timeoutOf(profile);
   return comparator.startsWith('<') && Number.isFinite(value) && value > timeoutMs
     ? `${name} of ${value} ms has no effect: a poll already fails after ${timeoutMs} ms; lower it, or raise health.connection.timeout`

@@ -14,7 +14,7 @@ import { inNextIteration } from '../../common/slicer.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, cacheBodies } from './body-budget.ts';
 import type { EventLoopStalls } from './event-loop-stalls.ts';
-import { Exchange, type ExchangeConnection, type FetchOutcome } from './exchange.ts';
+import { Exchange, type ExchangeConnection, type Expectations, type FetchOutcome } from './exchange.ts';
 import { ResponseError } from './fetch-failure.ts';
 import type { PathTime } from './path-time.ts';
 import { type RequestTarget, redirectedTo } from './redirect.ts';
@@ -36,8 +36,8 @@ export interface ConnectionOptions {
   readonly timeoutMs: number;
   /** The path to a far cache, whose time is added to the timeout. */
   readonly path?: PathTime | undefined;
-  /** True if any 2xx or 3xx is a good answer. Its body must arrive, and is dropped. */
-  readonly isStatusOnly?: boolean;
+  /** Set for a service URL. Its body must arrive, and is dropped. */
+  readonly expects?: Expectations;
   /** Applies before and after decompression. */
   readonly maxBodyBytes: number;
   readonly keepAlive: boolean;
@@ -72,6 +72,10 @@ const PAUSE_AFTER_BYTES = 262_144;
 
 const TCP_KEEP_ALIVE_MS = 60_000;
 
+/** A certificate that ends within `RENEWAL_MS` is read again this often. */
+const CERTIFICATE_RECHECK_MS = 600_000;
+const RENEWAL_MS = 30 * 86_400_000;
+
 const GZIP_HEADER = 'accept-encoding: gzip';
 
 /** An exchange that waits for a socket, and the parser of its response. */
@@ -94,10 +98,13 @@ export class CacheConnection implements ExchangeConnection {
   readonly url: string;
   readonly maxBodyBytes: number;
   readonly path: PathTime | undefined;
-  readonly isStatusOnly: boolean;
+  readonly expects: Expectations | undefined;
   readonly timers: Timers;
   readonly stalls: EventLoopStalls | undefined;
   readonly budget: BodyBudget;
+  /** The end of the server's certificate at the last full handshake, in ms since the epoch. */
+  certificateEndMs: number | undefined;
+  #certificateReadMs = 0;
   readonly #options: ConnectionOptions;
   /** The request text, or null if a header contains characters that HTTP does not allow. */
   readonly #request: string | null;
@@ -124,7 +131,7 @@ export class CacheConnection implements ExchangeConnection {
     this.#options = options;
     this.maxBodyBytes = options.maxBodyBytes;
     this.path = options.path;
-    this.isStatusOnly = options.isStatusOnly ?? false;
+    this.expects = options.expects;
     this.timers = options.timers ?? systemTimers;
     this.stalls = options.stalls;
     this.budget = options.budget ?? cacheBodies;
@@ -149,7 +156,9 @@ export class CacheConnection implements ExchangeConnection {
   send(exchange: Exchange): void {
     const nowMs = this.timers.now();
     const moves = this.#name === null ? 0 : hostNames.trackMoves(this.#name);
-    const isStale = nowMs - this.#usedMs > this.#options.idleMs || moves !== this.#moves;
+    const mayBeRenewed = this.#mayBeRenewed(nowMs);
+    if (mayBeRenewed) this.#tls = null;
+    const isStale = nowMs - this.#usedMs > this.#options.idleMs || moves !== this.#moves || mayBeRenewed;
     if (this.#awaiting !== null || isStale) this.destroySocket();
     this.#moves = moves;
     this.#usedMs = nowMs;
@@ -214,6 +223,14 @@ export class CacheConnection implements ExchangeConnection {
     this.destroySocket();
   }
 
+  /** Neither a kept connection nor a resumed session shows a new certificate, so its alert would never end. */
+  #mayBeRenewed(nowMs: number): boolean {
+    if (this.certificateEndMs === undefined || nowMs - this.#certificateReadMs < CERTIFICATE_RECHECK_MS)
+      return false;
+    const leftMs = this.certificateEndMs - Date.now();
+    return leftMs > 0 && leftMs < RENEWAL_MS;
+  }
+
   #connect(): Socket {
     if (this.#request === null)
       throw new Error('invalid header value; check the host name in Traffic Ops, and http_polling_format');
@@ -244,8 +261,11 @@ export class CacheConnection implements ExchangeConnection {
       ALPNProtocols: ['http/1.1'],
       ...(isIP(name) === 0 ? { servername: name } : {}),
       secureContext: context,
-      checkServerIdentity: (_, certificate) =>
-        isIssuedTo(target.host, certificate) ? undefined : checkServerIdentity(name, certificate),
+      checkServerIdentity: (_, certificate) => {
+        this.certificateEndMs = Date.parse(certificate.valid_to) || undefined;
+        this.#certificateReadMs = this.timers.now();
+        return isIssuedTo(target.host, certificate) ? undefined : checkServerIdentity(name, certificate);
+      },
       ...(saved !== null && saved.context === context ? { session: saved.session } : {}),
     }).on('session', (session) => {
       this.#tls = { session, context };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:https';
 import { describe, it } from 'node:test';
+import { trustContext } from '../../common/http/trust.ts';
 import { Fields } from '../../common/json/fields.ts';
 import { decodeProfile } from '../../common/snapshot/decode-servers.ts';
 import { makeChain } from '../../common/testing/certificate-chain.ts';
-import { contextWith } from '../config/cache-authorities.ts';
 import { answered, connectTo, failed, fetchOver } from '../testing/fetching.ts';
 import { httpServer, portOf } from '../testing/servers.ts';
 
@@ -61,7 +61,7 @@ describe('the certificate of a cache', () => {
       const server = createServer(chain.server, (_, response) => response.end('ok'));
       await new Promise<void>((resolve) => server.listen(0, host === '[::1]' ? '::1' : '127.0.0.1', resolve));
       t.after(() => server.close().closeAllConnections());
-      const context = contextWith(chain.intermediate);
+      const context = trustContext({ ca: chain.intermediate });
       const url = `https://${host}:${portOf(server)}/`;
       const outcome = await fetchOver(connectTo(t, url, { secureContext: () => context }));
       if (isAccepted) answered(outcome);

@@ -1,3 +1,5 @@
+import type { ServiceUrl } from '../../common/snapshot/monitoring.ts';
+import { passesStatus } from '../../common/snapshot/service-statuses.ts';
 import { monotonicNow, type Timers } from '../../common/time.ts';
 import type { BodyBudget, BodyHolder } from './body-budget.ts';
 import { type EventLoopStalls, MIN_STALL_MS } from './event-loop-stalls.ts';
@@ -7,12 +9,14 @@ import {
   DeadlineError,
   type FetchFailure,
   fetchFailure,
+  missingText,
   ResponseError,
 } from './fetch-failure.ts';
 import type { PathTime } from './path-time.ts';
 import { MAX_FAR_TIMEOUTS } from './poll-targets.ts';
 import { ReceivedBody } from './received-body.ts';
 import type { ResponseHandler, ResponseHead } from './response-parser.ts';
+import { TextSearch } from './text-search.ts';
 
 export type FetchOutcome =
   | {
@@ -31,6 +35,10 @@ export type FetchOutcome =
       readonly waitedMs?: number;
       /** The part of its duration that the path to a far cache has cost. */
       readonly pathMs?: number | undefined;
+      /** Set if the service URL was requested too. */
+      readonly service?: ServiceTime | undefined;
+      /** The end of the server's certificate, in ms since the epoch. With a service URL, the earlier of both. */
+      readonly certificateEndMs?: number | undefined;
     }
   | {
       readonly kind: 'failure';
@@ -38,6 +46,13 @@ export type FetchOutcome =
       /** The `Location` header of a redirect that the caller has to handle. */
       readonly location?: string;
     };
+
+export interface ServiceTime {
+  /** Measured like the duration of a poll. */
+  readonly durationMs: number;
+  /** The part of it that the path to a far cache has cost. */
+  readonly pathMs: number;
+}
 
 class Answer {
   readonly kind = 'answer';
@@ -48,6 +63,7 @@ class Answer {
   retriedMs: number | undefined;
   dateMs: number | undefined;
   pathMs: number | undefined;
+  certificateEndMs: number | undefined;
 
   constructor(body: Buffer, contentType: string, etag: string, sentMs: number) {
     this.body = body;
@@ -71,6 +87,9 @@ export const evictedOutcome = (): FetchOutcome => ({
   failure: { ...fetchFailure(new ResponseError('evicted'), '', 'body'), status: 200 },
 });
 
+/** What makes a response of a service URL good. */
+export type Expectations = Pick<ServiceUrl, 'statuses' | 'body'>;
+
 /** The connection, as an exchange sees it. */
 export interface ExchangeConnection {
   readonly url: string;
@@ -78,8 +97,9 @@ export interface ExchangeConnection {
   readonly maxBodyBytes: number;
   /** The path to a far cache, whose time is added to the timeout. */
   readonly path: PathTime | undefined;
-  /** True if any 2xx or 3xx is a good answer, whatever its body contains. */
-  readonly isStatusOnly: boolean;
+  /** Set for a service URL, whose body is not kept. */
+  readonly expects: Expectations | undefined;
+  readonly certificateEndMs: number | undefined;
   readonly timers: Timers;
   readonly stalls: EventLoopStalls | undefined;
   readonly budget: BodyBudget;
@@ -136,6 +156,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
   /** The arrival of the last skipped bytes, and the `Content-Length` or -1. */
   #skippedMs = Number.NEGATIVE_INFINITY;
   #length = -1;
+  #search: TextSearch | null = null;
 
   /** @param timeoutMs for connecting, headers and body together */
   constructor(connection: ExchangeConnection, timeoutMs: number, done: (outcome: FetchOutcome) => void) {
@@ -195,6 +216,8 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.#length = length;
     this.#contentType = contentType;
     this.#gzip = contentEncoding.toLowerCase() === 'gzip';
+    const wanted = this.#first.expects?.body;
+    if (wanted !== undefined) this.#search = new TextSearch(wanted);
     if (this.#hasPayload) this.#body.reserve(length);
     else if (isRedirect(status)) this.#location = location;
   }
@@ -204,6 +227,9 @@ export class Exchange implements ResponseHandler, BodyHolder {
       this.#body.append(bytes, start, end);
       return;
     }
+    this.#search?.add(
+      bytes.subarray(start, Math.min(end, start + MAX_ERROR_PAGE_BYTES - this.#skippedBytes)),
+    );
     this.#skippedBytes += end - start;
     this.#skippedMs = this.#first.timers.now();
     if (this.#skippedBytes > MAX_ERROR_PAGE_BYTES) throw new BodyLimitError('the error page is too large');
@@ -298,17 +324,19 @@ export class Exchange implements ResponseHandler, BodyHolder {
     const answer = new Answer(this.#body.bytes, this.#contentType, this.#etag, this.#sentMs);
     answer.retriedMs = this.#retriedMs;
     answer.dateMs = this.#dateMs;
+    answer.certificateEndMs = this.#connection.certificateEndMs;
     answer.pathMs =
       this.#first.path && this.#pathMs(this.#first.timers.now() - this.#requestMs - this.#responseMs);
     this.#finish(answer);
   }
 
   get #hasPayload(): boolean {
-    return isSuccess(this.#status) && !this.#first.isStatusOnly;
+    return isSuccess(this.#status) && this.#first.expects === undefined;
   }
 
   get #isGoodService(): boolean {
-    return this.#first.isStatusOnly && this.#status < 400;
+    const { expects } = this.#first;
+    return expects !== undefined && passesStatus(expects.statuses, this.#status);
   }
 
   /** Returns true if this monitor has cut off a large or endless body that was still arriving. */
@@ -321,10 +349,14 @@ export class Exchange implements ResponseHandler, BodyHolder {
 
   #finishByStatus(): void {
     if (this.#isGoodService) {
-      this.#succeed();
+      if (this.#search?.isFound === false)
+        this.#finish({ kind: 'failure', failure: missingText(this.#status, this.#gzip) });
+      else this.#succeed();
       return;
     }
-    const failed = { kind: 'failure', failure: badStatus(this.#status) } as const;
+    const statuses = this.#first.expects?.statuses;
+    const failure = badStatus(this.#status, statuses && `health.service.status is ${statuses.join(', ')}`);
+    const failed = { kind: 'failure', failure } as const;
     this.#finish(this.#location === '' ? failed : { ...failed, location: this.#location });
   }
 

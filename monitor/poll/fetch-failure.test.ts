@@ -135,7 +135,8 @@ describe('the published status of a failed poll', () => {
     const code = 'code' in error ? error.code : error.message;
     it(`${code}, ${phase}: ${cause}`, () => {
       const text = phase === 'body' ? `reading body: ${cause}` : `Get "${URL}": ${cause}`;
-      assert.deepEqual(fetchFailure(error, URL, phase), { class: failureClass, text });
+      const untrusted = /^(self-signed|unknown)$/.test(cause) && { untrusted: 'server' };
+      assert.deepEqual(fetchFailure(error, URL, phase), { class: failureClass, text, ...untrusted });
     });
   }
 

@@ -1,5 +1,5 @@
 import { requestProblem } from '../../common/http/connections.ts';
-import { codeOf } from '../../common/log.ts';
+import { codeOf, messageOf } from '../../common/log.ts';
 
 /** The reasons for a failed poll, as the metrics label them. */
 export const FAILURE_CLASSES = [
@@ -15,6 +15,7 @@ export const FAILURE_CLASSES = [
   'too_large',
   'truncated',
   'encoding',
+  'content',
 ] as const;
 
 export type FailureClass = (typeof FAILURE_CLASSES)[number];
@@ -59,6 +60,8 @@ export interface FetchFailure {
   readonly status?: number;
   /** Set if the monitor had no memory for the response. The failure then says little about the cache. */
   readonly isEvicted?: true;
+  /** For a TLS error: whose certificate the other side does not accept. */
+  readonly untrusted?: 'server' | 'client';
   /** The service URL, if that is the request that failed. */
   readonly url?: string;
   /** True if only the service URL failed, while the cache sent its payload. */
@@ -96,12 +99,28 @@ export const badStatus = (status: number, detail = ''): FetchFailure => ({
   status,
 });
 
+export const missingText = (status: number, isCompressed: boolean): FetchFailure => ({
+  class: 'content',
+  text: `the body of status ${status} ${isCompressed ? 'is compressed, and so ' : ''}lacks the text of health.service.body`,
+  status,
+});
+
 /** Describes a failure in the Go monitor's words, where Go has an equivalent error. */
 export function fetchFailure(error: Error, url: string, phase: FetchPhase): FetchFailure {
   const { class: failureClass, cause } = causeOf(error, phase);
   const text = phase === 'body' ? `reading body: ${cause}` : `Get "${url}": ${cause}`;
-  return { class: failureClass, text, ...(codeOf(error) === 'EVICTED' ? { isEvicted: true } : {}) };
+  const code = codeOf(error);
+  const untrusted = UNTRUSTED_SERVER.test(code) ? 'server' : UNTRUSTED_CLIENT.test(code) ? 'client' : null;
+  return {
+    class: failureClass,
+    text,
+    ...(code === 'EVICTED' && { isEvicted: true }),
+    ...(untrusted && { untrusted }),
+  };
 }
+
+const UNTRUSTED_SERVER = /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF)|^CERT_UNTRUSTED/;
+const UNTRUSTED_CLIENT = /_ALERT_(\w*CERTIFICATE|UNKNOWN_CA)/;
 
 const dialErrors: Readonly<Record<string, readonly [FailureClass, string]>> = {
   ECONNREFUSED: ['refused', 'connect: connection refused'],
@@ -169,12 +188,13 @@ function classOf(code: string): FailureClass {
 }
 
 function describeError(error: Error, code: string): string {
-  const message = error.message === '' ? code : error.message;
+  const message = messageOf(error).trim() || code;
   // Not every error of the HTTP parser has a code.
   if (code.startsWith('HPE_') || error.name === 'HTTPParserError') {
     return `net/http: HTTP/1.x transport connection broken: malformed HTTP response (${message})`;
   }
-  return message;
+  // OpenSSL's message has a thread's address and a source file, and so differs for every failure.
+  return code.startsWith('ERR_SSL_') && 'reason' in error ? `tls: ${error.reason}` : message;
 }
 
 function addressOf(error: Error): string {

@@ -93,6 +93,8 @@ const sameProbe = (a: Probe, b: Probe | undefined): boolean =>
   a.service?.url === b.service?.url &&
   a.service?.host === b.service?.host &&
   a.service?.authorization === b.service?.authorization &&
+  a.service?.statuses?.join() === b.service?.statuses?.join() &&
+  a.service?.body === b.service?.body &&
   (a.kind === 'noop' || (b.kind === 'http' && a.url === b.url));
 
 const targetOf = (server: CacheServer, profile: Profile, probes: readonly Probe[]): PollTarget => ({

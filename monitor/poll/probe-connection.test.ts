@@ -6,13 +6,14 @@ import { describe, it, type TestContext } from 'node:test';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { cacheName } from '../../common/ids.ts';
 import { makeChain } from '../../common/testing/certificate-chain.ts';
+import { issueCertificate } from '../../common/testing/issue-certificate.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { optionsFor } from '../testing/fetching.ts';
 import { freePort, httpServer, portOf } from '../testing/servers.ts';
 import { BodyBudget } from './body-budget.ts';
 import { CacheConnection } from './cache-connection.ts';
-import { Exchange, type FetchOutcome } from './exchange.ts';
+import { Exchange, type Expectations, type FetchOutcome } from './exchange.ts';
 import type { Probe } from './poll-targets.ts';
 import { connectProbe } from './probe-connection.ts';
 
@@ -24,12 +25,13 @@ async function cacheOf(
   t: TestContext,
   service: RequestListener | null,
   payload: RequestListener | null = sendPayload,
+  expects: Expectations = {},
 ) {
   const server = service && (await httpServer(t, service));
   const url = `http://127.0.0.1:${server?.port ?? (await freePort())}/health`;
   const probe: Probe = {
     family: 'ipv4',
-    service: { url },
+    service: { url, ...expects },
     ...(payload === null
       ? { kind: 'noop' }
       : { kind: 'http', url: `http://127.0.0.1:${(await httpServer(t, payload)).port}/metrics` }),
@@ -208,7 +210,7 @@ describe('at the timeout, the body of a service URL', () => {
   ] as const) {
     it(`${kind === 'answer' ? 'passes' : 'fails'} if it ${what}`, () => {
       const timers = new ManualTimers();
-      const connection = new CacheConnection(optionsFor('http://127.0.0.1/', { timers, isStatusOnly: true }));
+      const connection = new CacheConnection(optionsFor('http://127.0.0.1/', { timers, expects: {} }));
       const kinds: string[] = [];
       const exchange = new Exchange(connection, 2000, (outcome) => kinds.push(outcome.kind));
       exchange.onSent();
@@ -227,4 +229,71 @@ describe('at the timeout, the body of a service URL', () => {
       assert.deepEqual(kinds, [kind]);
     });
   }
+});
+
+describe('the expectations of a service URL', () => {
+  const body = 'grün';
+  const filler = (bytes: number): string => 'x'.repeat(bytes);
+  const cases: [Expectations, status: number, pieces: (string | Buffer)[], problem: RegExp | null][] = [
+    [{ statuses: ['200'] }, 302, [], /bad HTTP status: 302 \(health\.service\.status is 200\)$/],
+    [{ statuses: ['200'] }, 204, [], /bad HTTP status: 204/],
+    [{ statuses: ['2xx', '401'] }, 204, [], null],
+    [{ statuses: ['2xx', '401'] }, 401, [], null],
+    [{ body }, 200, [...Buffer.from(`is ${body}!`)].map((byte) => Buffer.of(byte)), null],
+    [{ body }, 200, [filler(65_531), body, filler(100_000)], null],
+    [
+      { body },
+      200,
+      [filler(65_532), body],
+      /the body of status 200 lacks the text of health\.service\.body$/,
+    ],
+    [{ body }, 302, [], /the body of status 302 lacks/],
+    [{ body }, 500, [body], /bad HTTP status: 500$/],
+    [{ body, statuses: ['404'] }, 404, [body], null],
+  ];
+  for (const [expects, status, pieces, problem] of cases)
+    it(`${JSON.stringify(expects)} ${problem ? 'fails' : 'passes'} ${status} in ${pieces.length} pieces`, async (t) => {
+      const send: RequestListener = (_, response) => {
+        response.writeHead(status, { location: '/maintenance' });
+        for (const piece of pieces) response.write(piece);
+        response.end();
+      };
+      const outcome = await (await cacheOf(t, send, null, expects)).poll();
+      assert.match(outcome.kind === 'failure' ? outcome.failure.text : 'passed', problem ?? /^passed$/);
+    });
+});
+
+it('the time of the service URL is measured', async (t) => {
+  const cache = await cacheOf(
+    t,
+    (_, response) => {
+      cache.timers.pass(1200);
+      response.end();
+    },
+    null,
+  );
+  const outcome = await cache.poll();
+  assert.deepEqual(outcome.kind === 'answer' && outcome.service, { durationMs: 1200, pathMs: 0 });
+});
+
+it('a renewed certificate shows on a connection that stays in use', async (t) => {
+  const issue = (days: number) => issueCertificate({ subject: '/CN=edge', names: 'IP:127.0.0.1', days });
+  const [old, renewed] = [issue(5), issue(90)];
+  const server = createServer({ ...old, keepAliveTimeout: 0 }, sendPayload);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  const probe: Probe = { kind: 'http', family: 'ipv4', url: `https://127.0.0.1:${portOf(server)}/` };
+  const { poll, timers } = connectionOf(t, probe, createSecureContext({ ca: [old.cert, renewed.cert] }));
+  const daysLeft = async (): Promise<number> => {
+    const outcome = await poll();
+    if (outcome.kind === 'failure') assert.fail(outcome.failure.text);
+    return Math.round(((outcome.certificateEndMs ?? 0) - Date.now()) / 86_400_000);
+  };
+  assert.equal(await daysLeft(), 5);
+  server.setSecureContext(renewed);
+  for (let polls = 0; polls < 12; polls++) {
+    assert.equal(await daysLeft(), 5);
+    timers.pass(50_000);
+  }
+  assert.equal(await daysLeft(), 90);
 });

@@ -2,7 +2,7 @@
 
 import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, type BodyHolder, cacheBodies } from './body-budget.ts';
-import { evictedOutcome, type FetchOutcome } from './exchange.ts';
+import { attemptStartMs, evictedOutcome, type FetchOutcome, type ServiceTime } from './exchange.ts';
 import { type GzipGuard, mayCrashOnGzip } from './gzip-guard.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 import { aliasesOf } from './redirect.ts';
@@ -51,13 +51,13 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
     fqdn: probe.service.host?.replace(/:\d+$/, '') ?? fqdn,
     timeoutMs,
     accept: '*/*',
-    isStatusOnly: true,
+    expects: probe.service,
     // This URL may lead to `stats_over_http` too.
     asksForGzip: () => false,
   });
 }
 
-/** Fails a poll unless the service URL returns 2xx or 3xx. If both requests fail, the payload's failure counts. */
+/** Fails a poll unless the service URL passes. If both requests fail, the payload's failure counts. */
 class ServiceCheck implements ProbeConnection, BodyHolder {
   readonly #payload: ProbeConnection;
   readonly #options: RetryingConnectionOptions;
@@ -81,9 +81,12 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
   fetch(done: (outcome: FetchOutcome) => void, timeoutMs?: number): void {
     if (this.#isClosed) return;
     let service: FetchOutcome | null = null;
+    let time: ServiceTime | undefined;
     let arrivedMs = 0;
+    const startMs = this.#timers.now();
+    const stalledBeforeMs = this.#stalledMs(startMs);
     this.#payload.fetch((payload) => {
-      if (service !== null) return done(this.#combine(payload, service, 0));
+      if (service !== null) return done(this.#combine(payload, service, time, 0));
       arrivedMs = this.#timers.now();
       this.#waiting = payload;
       if (payload.kind === 'answer' && !this.#budget.reserve(this, payload.body.length)) this.evict();
@@ -93,8 +96,12 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
       this.#replaced = null;
       if (outcome.kind === 'failure') this.reconnectService();
       service = outcome;
+      const nowMs = this.#timers.now();
+      const stalledMs = this.#stalledMs(nowMs) - stalledBeforeMs;
+      const durationMs = Math.max(0, nowMs - attemptStartMs(outcome, startMs) - stalledMs);
+      if (outcome.kind === 'answer') time = { durationMs, pathMs: outcome.pathMs ?? 0 };
       const payload = this.#takeWaiting();
-      if (payload !== null) done(this.#combine(payload, outcome, this.#timers.now() - arrivedMs));
+      if (payload !== null) done(this.#combine(payload, outcome, time, nowMs - arrivedMs));
     }, timeoutMs);
   }
 
@@ -129,6 +136,10 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
     return this.#service;
   }
 
+  #stalledMs(nowMs: number): number {
+    return this.#options.stalls?.totalAt(nowMs) ?? 0;
+  }
+
   #takeWaiting(): FetchOutcome | null {
     const waiting = this.#waiting;
     this.#waiting = null;
@@ -136,12 +147,25 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
     return waiting;
   }
 
-  #combine(payload: FetchOutcome, service: FetchOutcome, waitedMs: number): FetchOutcome {
+  #combine(
+    payload: FetchOutcome,
+    service: FetchOutcome,
+    time: ServiceTime | undefined,
+    waitedMs: number,
+  ): FetchOutcome {
     if (payload.kind === 'failure')
       return service.kind === 'failure'
         ? payload
         : { ...payload, failure: { ...payload.failure, isServing: true } };
-    if (service.kind === 'answer') return { ...payload, waitedMs };
+    if (service.kind === 'answer') {
+      const ends = [payload.certificateEndMs, service.certificateEndMs].filter((end) => end !== undefined);
+      return {
+        ...payload,
+        waitedMs,
+        service: time,
+        certificateEndMs: ends.length > 0 ? Math.min(...ends) : undefined,
+      };
+    }
     const { failure } = service;
     const text = `health.service.url: ${failure.text}`;
     const hasPayload = this.#payload !== NO_REQUEST;

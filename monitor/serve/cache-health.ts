@@ -80,17 +80,18 @@ function healthOf({ combined }: Source, { monitored }: CacheState, family: Famil
 const familyOf = (typed: string): Family | undefined =>
   isIPv4(typed) ? 'ipv4' : isIPv6(typed) ? 'ipv6' : undefined;
 
-/** An IPv6 address has many spellings, and a name may have any letter case. */
+/** An IPv6 address has many spellings, and a name may have any letter case and a final dot. */
 const keyOf = (typed: string): string =>
-  (isIPv6(typed) && URL.parse(`http://[${typed}]`)?.hostname) || typed.toLowerCase();
+  (isIPv6(typed) && URL.parse(`http://[${typed}]`)?.hostname) || typed.toLowerCase().replace(/\.$/, '');
 
 function indexOf(caches: readonly CacheState[]): Index {
   const index = new Map<string, CacheState[]>();
   for (const state of caches) {
     const { name, server } = state.monitored;
     const { ipv4, ipv6 } = findServiceAddresses(server);
-    for (const key of [name, ipv4, ipv6])
-      if (key !== null) getOrCreate(index, keyOf(key), () => []).push(state);
+    const fromDns = server.followsDns ? (server.interfaces[0]?.addresses ?? []) : [];
+    for (const key of new Set([name, server.fqdn, ipv4, ipv6, ...fromDns.map(({ address }) => address)]))
+      if (key) getOrCreate(index, keyOf(key), () => []).push(state);
   }
   return index;
 }

@@ -4,6 +4,7 @@ import type { CacheValues } from '../fleet/values/cache-values.ts';
 import { type CacheState, judgedBy } from '../health/cache-state.ts';
 import { type Cause, NO_CAUSE } from '../health/cause.ts';
 import { float64, int64 } from '../health/go-numbers.ts';
+import { wholeMs } from '../health/parsed-poll.ts';
 import { statusText } from '../health/status-text.ts';
 import { interfaceVitals, type Vitals } from '../health/vitals.ts';
 import { objectParts } from './http/pieces.ts';
@@ -25,7 +26,7 @@ function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): Cach
     type: monitored.type === 'invalid' ? '' : monitored.type,
     load_average: float64(values.loadAverage ?? 0),
     query_time_ms: Math.round(health.spanMs),
-    health_time_ms: Math.round(health.goodDurationMs),
+    health_time_ms: Math.round(wholeMs(health.goodDurationMs, health.serviceMs)),
     stat_time_ms: Math.round(stat.goodDurationMs),
     stat_span_ms: Math.round(stat.spanMs),
     health_span_ms: Math.round(health.spanMs),

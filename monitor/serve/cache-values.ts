@@ -48,6 +48,7 @@ export function shownValues(served: Served, state: CacheState): ShownValues {
   const { traffic } = served.statistics;
   const polled = polledValues(served, state);
   const values = withCapacityOf(substituteOf(served, state, polled)?.values ?? polled, polled);
+  if (state.monitored.hasNoPayload) return { ...values, loadAverage: null, kbps: null };
   if (!served.settings().monitor.statPolling) return values;
   return {
     ...values,

@@ -74,6 +74,8 @@ function profile({ name, type, thresholds, ...parameters }: Profile): unknown {
       'health.polling.type': parameters.pollingType,
       ...(parameters.service && { 'health.service.url': parameters.service.url }),
       ...(parameters.service?.host && { 'health.service.host': parameters.service.host }),
+      ...(parameters.service?.statuses && { 'health.service.status': parameters.service.statuses.join() }),
+      ...(parameters.service?.body && { 'health.service.body': parameters.service.body }),
       'history.count': parameters.historyCount,
       ...parameters.protection,
       MinFreeKbps: int64(free?.value ?? 0),

@@ -1,5 +1,6 @@
 /** `/api/targets`: the caches in the format of Prometheus's HTTP service discovery. */
 import { planProbes } from '../../common/snapshot/cache-probes.ts';
+import { urlHost } from '../../common/snapshot/health-url.ts';
 import type { CacheServer, Profile } from '../../common/snapshot/monitoring.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import type { CacheState } from '../health/cache-state.ts';
@@ -55,20 +56,21 @@ export const targetsRoute = ({ states, combined, peering, groups: others, snapsh
   },
 });
 
-/** Returns `address:port`, or null for a cache without an address. The port defaults to the one that is polled. */
+/** Returns `address:port`, or null for a cache without an address. Both default to those that are polled. */
 function targetOf(
   server: CacheServer,
   profile: Profile | undefined,
   port: string | undefined,
 ): string | null {
   const { ipv4, ipv6 } = findServiceAddresses(server);
-  if (ipv4 === null && ipv6 === null) return null;
-  return `${ipv4 ?? `[${ipv6}]`}:${port ?? polledPort(server, profile) ?? (server.port || 80)}`;
-}
-
-function polledPort(server: CacheServer, profile: Profile | undefined): string | null {
+  const address = server.managementAddress ?? ipv4 ?? ipv6;
+  if (address === null) return null;
+  if (port !== undefined) return `${urlHost(address)}:${port}`;
   const probes = planProbes(server, profile, 'both');
   const probe = typeof probes === 'string' ? undefined : probes[0];
   const url = URL.parse((probe?.kind === 'http' ? probe.url : probe?.service?.url) ?? '');
-  return url && (url.port || (url.protocol === 'https:' ? '443' : '80'));
+  if (url === null) return `${urlHost(address)}:${server.port || 80}`;
+  // A URL with the cache's address in its path or query is that of a proxy.
+  const isOwnHost = probe?.kind === 'http' && !profile?.pollingUrl.includes('${hostname}');
+  return `${isOwnHost ? url.hostname : urlHost(address)}:${url.port || (url.protocol === 'https:' ? 443 : 80)}`;
 }

@@ -10,7 +10,8 @@ export interface RecentPoll {
   readonly isAvailable: boolean;
   /** False if the poll failed. Load and bandwidth are then those of the last successful poll. */
   readonly isAnswered: boolean;
-  readonly loadAverage: number;
+  /** Null for a cache without a payload. Its traffic is then unknown too. */
+  readonly loadAverage: number | null;
   readonly kbpsOut: number;
   /** Whole ms, 16,383 at most. */
   readonly durationMs: number;
@@ -113,7 +114,7 @@ class Table {
     view.setUint8(start + NEXT_AT, (next + 1) % this.capacity);
     view.setUint32(at, newestMs % 2 ** 32);
     view.setFloat32(at + 4, poll.kbpsOut);
-    view.setFloat32(at + 8, poll.loadAverage);
+    view.setFloat32(at + 8, poll.loadAverage ?? Number.NaN);
     view.setUint16(at + 12, flags | Math.min(MAX_DURATION_MS, Math.max(0, Math.round(poll.durationMs))));
   }
 
@@ -145,13 +146,14 @@ class Table {
     const at = start + HEAD_BYTES + index * POINT_BYTES;
     const newestMs = view.getFloat64(start);
     const flags = view.getUint16(at + 12);
+    const load = view.getFloat32(at + 8);
     // The age relative to the newest point, modulo 2^32 ms (49 days).
     const age = ((newestMs % 2 ** 32) - view.getUint32(at)) >>> 0;
     return {
       timeMs: newestMs - age,
       isAvailable: (flags & AVAILABLE) !== 0,
       isAnswered: (flags & ANSWERED) !== 0,
-      loadAverage: Math.round(view.getFloat32(at + 8) * 100) / 100,
+      loadAverage: Number.isNaN(load) ? null : Math.round(load * 100) / 100,
       kbpsOut: Math.round(view.getFloat32(at + 4)),
       durationMs: flags & MAX_DURATION_MS,
     };

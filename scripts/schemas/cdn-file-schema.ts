@@ -14,7 +14,10 @@ import { inAnyCase } from './settings-schema.ts';
 
 export function cdnFileSchema(): Schema {
   const cachegroup = mapping(CACHEGROUP_KEYS, {
-    caches: byName('The caches, by name.', { ...mapping(CACHE_KEYS), anyOf: requiredOf('ip', 'ip6') }),
+    caches: byName('The caches, by name.', {
+      ...mapping(CACHE_KEYS),
+      anyOf: requiredOf('ip', 'ip6', 'fqdn'),
+    }),
     monitors: byName('The monitors in this place, by host name.', {
       ...mapping(MONITOR_KEYS),
       anyOf: requiredOf('ip', 'fqdn'),
@@ -29,22 +32,24 @@ export function cdnFileSchema(): Schema {
       'The caches that Traffic Monitor watches. "traffic-monitor --cdn FILE --check" also checks how the keys fit together.',
     ...mapping(TOP_KEYS, {
       profiles: byName('How caches are polled and judged, by name.', profile),
-      cachegroups: byName('The places of the CDN, by name.', cachegroup),
-      parameters: { description: "The monitors' parameters.", ...mapping(PARAMETER_KEYS) },
+      cachegroups: byName('The places of the CDN, by name.', { ...cachegroup, type: OR_EMPTY }),
+      parameters: { description: "The monitors' parameters.", ...mapping(PARAMETER_KEYS), type: OR_EMPTY },
     }),
     required: ['name', 'profiles', 'cachegroups'],
   };
 }
 
+const OR_EMPTY = ['object', 'null'];
+
 const requiredOf = (...names: readonly string[]): Schema[] => names.map((name) => ({ required: [name] }));
 
 const byName = (description: string, item: Schema): Schema => ({
   description,
-  type: 'object',
+  type: OR_EMPTY,
   additionalProperties: item,
 });
 
-function mapping({ named, prefixed }: Keys, sections: Fields = {}): Schema {
+function mapping({ named, prefixed, ignored }: Keys, sections: Fields = {}): Schema {
   const schemas = (keys: Keys['named'], nameOf: (name: string) => string): Fields =>
     Object.fromEntries(Object.entries(keys).map(([name, key]) => [nameOf(name), keySchema(key)]));
   return {
@@ -53,19 +58,20 @@ function mapping({ named, prefixed }: Keys, sections: Fields = {}): Schema {
     ...(prefixed && {
       patternProperties: schemas(prefixed, (prefix) => `^${prefix.replaceAll('.', '\\.')}.`),
     }),
+    ...(ignored && { patternProperties: { [ignored.source]: { description: 'Holds anchors.' } } }),
     additionalProperties: false,
   };
 }
 
-function keySchema({ meaning: description, range, names, isList }: Key): Schema {
+function keySchema({ meaning: description, range, names, isList, isDuration }: Key): Schema {
   if (range !== undefined) {
     const number = { type: range.isWhole ? 'integer' : 'number', minimum: range.min, maximum: range.max };
-    return {
-      description,
-      anyOf: [number, { type: 'string', pattern: String.raw`^\s*[+-]?[\d.]+([eE][+-]?\d+)?\s*%?\s*$` }],
-    };
+    const pattern = isDuration
+      ? String.raw`^\s*(\+?[\d.]+([eE][+-]?\d+)?|([\d.]+ ?(${['ms', 's', 'min', 'm', 'h'].map(inAnyCase).join('|')}) ?)+)\s*$`
+      : String.raw`^\s*[+-]?[\d.]+([eE][+-]?\d+)?\s*%?\s*$`;
+    return { description, anyOf: [number, { type: 'string', pattern }] };
   }
-  if (names === undefined) return { description, type: isList ? ['string', 'array'] : ['string', 'number'] };
+  if (names === undefined) return { description, type: ['string', 'number', ...(isList ? ['array'] : [])] };
   // Editors offer the first list, and the pattern allows other spellings.
   const offered = names.map((name) => (name === 'true' || name === 'false' ? name === 'true' : name));
   return {

@@ -6,6 +6,7 @@ import { splitUrl } from '../../url-credentials.ts';
 import {
   CACHEGROUPS_PREFIX,
   type CacheParameter,
+  isTimeStat,
   MEASURED_STATS,
   type MonitorParameter,
   PROTECTION_RANGES,
@@ -14,6 +15,8 @@ import {
   SITE_PREFIX,
   THRESHOLD_PREFIX,
 } from '../parameters.ts';
+import { SECRET, SECRET_PREFIX } from '../profile-secrets.ts';
+import { parseStatuses, STATUSES_RULE } from '../service-statuses.ts';
 import { parseThreshold } from '../thresholds.ts';
 
 export type Value = string | number;
@@ -25,6 +28,8 @@ export interface Key {
   /** Returns the value as Traffic Ops would send it, or undefined if it breaks the rule. */
   readonly read: (text: string) => Value | undefined;
   readonly range?: Range;
+  /** It is in ms, unless it has a unit. */
+  readonly isDuration?: true;
   /** The only valid values. */
   readonly names?: readonly string[];
   /** Its value may have a password, so messages leave it out. */
@@ -38,6 +43,8 @@ export interface Keys {
   readonly named: Readonly<Record<string, Key>>;
   /** Keys that start with a prefix, and go on with a name of the user's. */
   readonly prefixed?: Readonly<Record<string, Key>>;
+  /** Keys that only hold anchors. */
+  readonly ignored?: RegExp;
 }
 
 const DECIMAL = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
@@ -53,6 +60,25 @@ const number = (meaning: string, range: Range, unit = ''): Key => ({
     return isValid ? value : undefined;
   },
 });
+
+const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000 };
+const DURATION_PART = /(\d{1,9}(?:\.\d{1,9})?|\.\d{1,9}) ?(ms|s|min|m|h) ?/giy;
+
+/** Turns a duration with units, such as `1.5s` or `1m30s`, into ms. Any other text stays as it is. */
+function inMs(text: string): string {
+  let totalMs = 0;
+  const rest = text.replace(DURATION_PART, (_, amount: string, unit: string) => {
+    totalMs += Number(amount) * (UNITS_MS[unit.toLowerCase()] ?? 0);
+    return '';
+  });
+  return rest === '' && text !== '' ? String(Number(totalMs.toFixed(6))) : text;
+}
+
+function duration(meaning: string, range: Range): Key {
+  const plain = number(meaning, range, 'ms');
+  const rule = `${plain.rule}, or such a time with a unit: 500ms, 2s, 5m, 1h`;
+  return { ...plain, rule, read: (text) => plain.read(inMs(text)), isDuration: true };
+}
 
 const whole = (min: number, max: number): Range => ({ min, max, isWhole: true });
 
@@ -114,21 +140,31 @@ function url(meaning: string): Key {
     const value = plain.read(scheme + rest);
     if (value === undefined || credentials === null) return value;
     // The author of `${PASSWORD}` expects it to be replaced.
-    if (/\$\{(?!hostname\}|interface_name\})\w+\}/i.test(credentials)) return undefined;
+    if (/\$\{(?!hostname\}|interface_name\})\w+\}/i.test(credentials.replace(SECRET, ''))) return undefined;
     return `${scheme}${credentials}@${String(value).slice(scheme.length)}`;
   };
-  return { ...plain, read, isSecret: true };
+  return {
+    ...plain,
+    rule: `${plain.rule}, and \${${SECRET_PREFIX}NAME} as the password`,
+    read,
+    isSecret: true,
+  };
 }
 
 const protection = (name: ProtectionParameter, meaning: string): Key =>
-  number(meaning, PROTECTION_RANGES[name], name.endsWith('.percent') ? '%' : '');
+  name.endsWith('.ms')
+    ? duration(meaning, PROTECTION_RANGES[name])
+    : number(meaning, PROTECTION_RANGES[name], name.endsWith('.percent') ? '%' : '');
 
-const interval = (meaning: string): Key => number(meaning, whole(10, 3_600_000), 'ms');
+const interval = (meaning: string): Key => duration(meaning, whole(10, 3_600_000));
 const keepAlive = (polls: string): Key =>
   oneOf(`Reuse connections for ${polls} polls. Default: true.`, ['true', 'false']);
 const list = (meaning: string): Key => ({ ...valid(meaning, 'a list', (text) => text !== ''), isList: true });
 
-export const TOP_KEYS: Keys = { named: { name: valid("The CDN's name.", NAME_RULE, isName) } };
+export const TOP_KEYS: Keys = {
+  named: { name: valid("The CDN's name.", NAME_RULE, isName) },
+  ignored: /^([xX]-|\.)/,
+};
 
 export const CACHEGROUP_KEYS: Keys = {
   named: {
@@ -146,7 +182,12 @@ export const CACHE_KEYS: Keys = {
     ),
     port: port('For URLs that name no port.'),
     httpsPort: port('For https URLs that name no port. Default: port.'),
-    fqdn: fqdn('The Host header and TLS name of polls. Default: the host in the URL.'),
+    fqdn: fqdn('The Host header and TLS name of polls. Without ip and ip6, DNS gives its addresses.'),
+    managementAddress: {
+      meaning: 'Replaces ${hostname} in health.polling.url.',
+      rule: 'an IP address or a host name, without a scheme or port',
+      read: (text) => ip.read(text) ?? (isHost(text) && !/^[\d.]+$/.test(text) ? text : undefined),
+    },
     profile: valid('Default: default.', 'the name of a profile', isName),
     status: status(
       'REPORTED (default): polls decide. ADMIN_DOWN: drained. ONLINE, OFFLINE: fixed, without polls.',
@@ -173,6 +214,15 @@ const threshold: Key = {
   },
 };
 
+const timeThreshold: Key = {
+  meaning: 'The cache is healthy while this holds, such as 500 or 500ms (below 500 ms).',
+  rule: 'a number of ms or a time such as 2s, optionally after < or <=',
+  read: (text) => {
+    const [comparator = ''] = /^[<>=]*\s*/.exec(text) ?? [];
+    return threshold.read(comparator + inMs(text.slice(comparator.length)));
+  },
+};
+
 export const PROFILE_KEYS: Keys = {
   named: {
     ...({
@@ -182,18 +232,27 @@ export const PROFILE_KEYS: Keys = {
         [...POLLING_FORMATS].filter(Boolean),
       ),
       'health.polling.type': oneOf('noop requests no payload. Default: http.', ['http', 'noop']),
-      'health.service.url': url('Must return 2xx or 3xx.'),
+      'health.service.url': url('Must return 2xx or 3xx, or one of health.service.status.'),
+      'health.service.status': {
+        ...valid(
+          'The status codes that pass. Default: 2xx, 3xx.',
+          STATUSES_RULE,
+          (text) => parseStatuses(text) !== undefined,
+        ),
+        isList: true,
+      },
+      'health.service.body': valid(
+        'A text that must be in the first 64 KiB of the body.',
+        'a text',
+        (text) => text !== '',
+      ),
       'health.service.host': template(
         'The Host header and TLS name of the service URL.',
         'a host name',
         ['cache_name'],
         (text) => isHost(text.replace(/:\d{1,5}$/, '')),
       ),
-      'health.connection.timeout': number(
-        'The timeout of a poll in ms. Default: 2000.',
-        whole(1, 600_000),
-        'ms',
-      ),
+      'health.connection.timeout': duration('The timeout of a poll in ms. Default: 2000.', whole(1, 600_000)),
       'history.count': number('Polls over which bandwidth is averaged. Default: 1.', whole(1, 1000)),
       'health.min.available.percent': protection(
         'health.min.available.percent',
@@ -210,7 +269,9 @@ export const PROFILE_KEYS: Keys = {
         'The share of 5xx that ejects a cache. Default: 0, off.',
       ),
     } satisfies Record<CacheParameter, Key>),
-    ...Object.fromEntries(MEASURED_STATS.map((stat) => [THRESHOLD_PREFIX + stat, threshold])),
+    ...Object.fromEntries(
+      MEASURED_STATS.map((stat) => [THRESHOLD_PREFIX + stat, isTimeStat(stat) ? timeThreshold : threshold]),
+    ),
   },
   prefixed: { [THRESHOLD_PREFIX]: threshold },
 };
@@ -220,10 +281,9 @@ export const PARAMETER_KEYS: Keys = {
     'heartbeat.polling.interval': interval('Between health polls, in ms. Default: health.polling.interval.'),
     'health.polling.interval': interval('Between stat polls, in ms. Default: 6000.'),
     'peers.polling.interval': interval('Between polls of other monitors, in ms. Default: 6000.'),
-    'tm.polling.interval': number(
+    'tm.polling.interval': duration(
       'Between attempts to apply an edit that is held back, in ms.',
       whole(MIN_INTERVAL_MS, MAX_INTERVAL_MS),
-      'ms',
     ),
     'health.polling.keepalive': keepAlive('health'),
     'stat.polling.keepalive': keepAlive('stat'),

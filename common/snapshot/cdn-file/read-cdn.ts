@@ -1,8 +1,7 @@
 /** Reads the tree of a CDN file into the lists of a monitoring config, as Traffic Ops would send them. */
 import { isIPv6 } from 'node:net';
 import { closestName } from '../../spelling.ts';
-import { THRESHOLD_PREFIX } from '../parameters.ts';
-import { MAX_CACHES } from './cdn-file.ts';
+import { isTimeStat, THRESHOLD_PREFIX } from '../parameters.ts';
 import {
   CACHE_KEYS,
   CACHEGROUP_KEYS,
@@ -77,7 +76,7 @@ function readParameters(reader: TreeReader, section: Entry | undefined): Readonl
 /** Without a polling URL there is no payload, so these keys would have no effect, or take every cache down. */
 const needsPayload = (key: string): boolean =>
   /^health\.(polling|errors)\./.test(key) ||
-  (key.startsWith(THRESHOLD_PREFIX) && key !== `${THRESHOLD_PREFIX}queryTime`);
+  (key.startsWith(THRESHOLD_PREFIX) && !isTimeStat(key.slice(THRESHOLD_PREFIX.length)));
 
 function readProfile(reader: TreeReader, entry: Entry) {
   const owner = `profile ${quoted(entry.key)}`;
@@ -108,9 +107,6 @@ function readCachegroups(reader: TreeReader, section: Entry | undefined, profile
     if (isClean && entries.has('latitude') !== entries.has('longitude'))
       reader.refuse(group.line, `${owner} needs both latitude and longitude, or neither`);
     const caches = reader.named(entries.get('caches'), 'cache', cacheLines);
-    const excess = cacheLines.size > MAX_CACHES ? caches.at(MAX_CACHES - cacheLines.size) : undefined;
-    if (excess !== undefined)
-      throw new YamlError(excess.line, `the file has more than ${MAX_CACHES} caches, which is the limit`);
     const monitors = reader.named(entries.get('monitors'), 'monitor', monitorLines);
     return {
       name: group.key,
@@ -149,6 +145,8 @@ function readCache(
     httpsPort: values.get('httpsPort') ?? values.get('port') ?? 0,
     type: 'EDGE',
     hashId: entry.key,
+    ...(addresses.length === 0 && { followsDns: true }),
+    managementAddress: values.get('managementAddress'),
     interfaces: [
       {
         name: values.get('interface') ?? 'default',
@@ -165,7 +163,7 @@ function cacheProblem(
   profile: Profile | undefined,
   profiles: ReadonlyMap<string, Profile>,
 ): string | null {
-  if (!values.has('ip') && !values.has('ip6')) return 'needs an ip';
+  if (!['ip', 'ip6', 'fqdn'].some((key) => values.has(key))) return 'needs an ip or an fqdn';
   if (values.has('ip6') && isIPv6(String(values.get('ip'))))
     return 'has two IPv6 addresses: ip must be IPv4 if ip6 is set';
   const wanted = values.get('profile');
@@ -179,9 +177,10 @@ function cacheProblem(
   }
   if (profile.hasPayload)
     return values.has('interface') ? null : 'needs an interface, such as eth0, whose traffic is measured';
-  return values.has('maxBandwidth')
-    ? `has a maxBandwidth, but profile ${quoted(profile.name)} has no health.polling.url`
-    : null;
+  const unused = ['maxBandwidth', 'managementAddress'].find((key) => values.has(key));
+  return unused === undefined
+    ? null
+    : `has a ${unused}, but profile ${quoted(profile.name)} has no health.polling.url`;
 }
 
 function readMonitor(reader: TreeReader, entry: Entry, cachegroup: string) {

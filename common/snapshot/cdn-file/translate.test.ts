@@ -109,6 +109,61 @@ parameters:
     );
   });
 
+  it('may have a cachegroup without caches', () => {
+    const { caches, cachegroups } = configOf(`${EXAMPLE}  paris:\n    caches:\n  rome:\n`);
+    assert.deepEqual([caches.size, cachegroups.size], [2, 3]);
+  });
+
+  it('takes times with units', () => {
+    const times = {
+      '500ms': 500,
+      '2s': 2000,
+      '1.1 S': 1100,
+      '1m30s': 90_000,
+      '2min': 120_000,
+      '.1h': 360_000,
+      750: 750,
+    };
+    for (const [time, ms] of Object.entries(times)) {
+      const keys = ['connection.timeout', 'hold.max.ms', 'threshold.queryTime'].map(
+        (key) => `health.${key}: ${time}`,
+      );
+      const text = edit(
+        'health.threshold.loadavg: 25',
+        [...keys, `health.threshold.serviceTime: <= ${time}`].join('\n    '),
+      );
+      const { profiles, parameters } = configOf(`${text}parameters: { peers.polling.interval: ${time} }`);
+      const { connectionTimeoutMs, protection, thresholds } =
+        profiles.get(profileName('default')) ?? assert.fail();
+      assert.deepEqual(
+        [
+          connectionTimeoutMs,
+          protection?.['health.hold.max.ms'],
+          parameters.get('peers.polling.interval'),
+          ...thresholds.map(({ value }) => value),
+        ],
+        Array(5).fill(ms),
+      );
+    }
+  });
+
+  it('polls the exporter at the management address, and a cache without an address by its name', () => {
+    for (const [address, host] of Object.entries({
+      '10.0.0.1/24': '10.0.0.1',
+      '"fd00::1"': '[fd00::1]',
+      'm.test': 'm.test',
+    }))
+      assert.deepEqual(
+        urlsOf(edit('ip: 192.0.2.10', `fqdn: e.test, managementAddress: ${address}`), 'edge-1'),
+        [`http://${host}:9100/metrics`, 'http://e.test/cache-health'],
+      );
+  });
+
+  it('keeps the tabs in a value', () => {
+    const [profile] = configOf(edit('threshold.loadavg: 25', 'service.body:\t"a\tb"')).profiles.values();
+    assert.equal(profile?.service?.body, 'a\tb');
+  });
+
   it('can have 20,000 caches', async () => {
     const { monitoring, crConfig } = await loadCdnFile(withCaches(20_000), OPTIONS);
     assert.deepEqual([monitoring.value.caches.size, crConfig.caches.size], [20_000, 20_000]);
@@ -132,6 +187,14 @@ describe('a CDN file as people save and type it means the same', () => {
       .replace('hostname', 'HOSTNAME'),
     'quoted numbers': EXAMPLE.replace(/: (25|51\.5|-0\.1|8080)\b/g, ': "$1"'),
     'a leading zero': edit('8080', '08080'),
+    'anchors under x- and dot keys': `x-a: &a { interface: eth0 }\n.b: [1]\n${edit('interface: eth0 }', '<<: *a }')}`,
+    'empty sections': `${EXAMPLE}    monitors:\nparameters:\n  # health.polling.interval: 1s\n`,
+    'an empty list as a section': `${EXAMPLE}    monitors: []\n`,
+    'tabs between braces': EXAMPLE.replace(/[{,] | \}|(?<=edge-1:) /g, (text) => text.replace(' ', '\t')),
+    'braces over several lines': edit(
+      '{ ip: 192.0.2.10, interface: eth0 }',
+      '{\n\tip: 192.0.2.10, # a\n\t\tinterface: eth0\n      }',
+    ),
     'a space after the comparator': edit(': 25', ': < 25'),
   };
   for (const [what, text] of Object.entries(variants))
@@ -166,7 +229,7 @@ describe('a CDN file is refused with the line and the cause', () => {
       edit('192.0.2.10', '192.0.2.010'),
       /^line 13: ip of cache "edge-1" is "192.0.2.010": must be an IP address$/,
     ],
-    [edit('ip: 192.0.2.10, ', ''), /^line 13: cache "edge-1" needs an ip$/],
+    [edit('ip: 192.0.2.10, ', ''), /^line 13: cache "edge-1" needs an ip or an fqdn$/],
     [edit('192.0.2.10', '"::1", ip6: "::2"'), /^line 13: cache "edge-1" has two IPv6 addresses/],
     [edit(', interface: eth0 }', ' }'), /^line 13: cache "edge-1" needs an interface/],
     [edit('8080', '80800'), /^line 14: port .* must be a whole number from 1 to 65535$/],
@@ -188,7 +251,27 @@ describe('a CDN file is refused with the line and the cause', () => {
     ],
     [edit('    latitude', '\tlatitude'), /^line 10: not valid YAML: /],
     [edit(/ {6}edge-1.*/s, '      - edge-1\n'), /^line 12: "caches" is a list/],
-    [edit(/ {6}edge-1.*/s, ''), /^line 12: "caches" is empty/],
+    [edit(/ {6}edge-1.*/s, ''), /^line 12: the file ends without any cache$/],
+    [
+      edit('eth0 }', 'eth0, managementAddress: 10.0.0 }'),
+      /^line 13: managementAddress .* an IP address or a host name/,
+    ],
+    [
+      withCaches(1).replace(' }\n', ', managementAddress: m }\n'),
+      /^line 8: .*has a managementAddress, but profile/,
+    ],
+    [
+      edit('//${hostname}/', '//tm:${PASSWORD}@${hostname}/'),
+      /^line 6: .*\$\{TM_SECRET_NAME\} as the password$/,
+    ],
+    [edit('threshold.loadavg: 25', 'service.status: [200, ok]'), /^line 7: .*must be a list of status codes/],
+    [edit('threshold.loadavg: 25', 'connection.timeout: 2 days'), /^line 7: .*with a unit: 500ms, 2s/],
+    [edit('threshold.loadavg: 25', 'connection.timeout: 11m'), /^line 7: .*is "11m": .* to 600000/],
+    [edit(': 25', ': 25s'), /^line 7: health\.threshold\.loadavg .*is "25s"/],
+    [edit('    latitude', '    x-a: 1\n    latitude'), /^line 10: .*unknown key "x-a"/],
+    [edit(': 25', `: ${'1'.repeat(9000)}x`), /^line 7: .*more than 8192 characters/],
+    [`x-a: [${'a,'.repeat(700_000)}]`, /^line 1: the file has more than 700000 lines and items/],
+    ['-\n'.repeat(700_001), /^line 700001: the file has more than 700000 lines and items/],
     [edit(/ {4}caches.*/s, ''), /^line 11: the file ends without any cache$/],
     [edit(/cachegroups.*/s, ''), /^line 7: the file ends without the key cachegroups$/],
     [

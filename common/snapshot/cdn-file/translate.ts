@@ -28,7 +28,7 @@ export function translateCdnFile(text: string, options: TranslationOptions): Tra
 
 /** Between braces, YAML ends an unquoted URL at a comma. Messages would quote the rest of its password as a key. */
 function withoutSplitPasswords(problems: readonly YamlError[], text: string): readonly string[] {
-  const lines = text.split(/\r\n?|\n/);
+  const lines = text.split(/\r\n?|\n/, problems.at(-1)?.line);
   const shown = problems.map(({ line, message }) => {
     const [url = ''] = /url["']?:\s+[^\s"'].*/i.exec(lines[line - 1] ?? '') ?? [];
     return /^[^,]*,.*@/.test(url)

@@ -4,11 +4,15 @@ import { someNames, truncated } from '../../message-text.ts';
 import { closestName } from '../../spelling.ts';
 import { UNDECODABLE } from '../../text-encoding.ts';
 import { withoutCredentialsInText } from '../../url-credentials.ts';
+import { MAX_CACHES } from './cdn-file.ts';
 import { isName, type Key, type Keys, NAME_RULE, type Value } from './keys.ts';
 import { type Entry, YamlError, type YamlNode } from './yaml-tree.ts';
 
 /** Reading stops at this many problems. */
 const MAX_PROBLEMS = 10;
+
+/** Some rules take long for a longer value. Lists have no limit. */
+const MAX_VALUE_LENGTH = 8192;
 
 /** The keys of one mapping, in their proper spelling. */
 export interface Fields {
@@ -42,6 +46,7 @@ export class TreeReader {
   /**
    * Returns the entries of a mapping whose keys are names, such as `caches`.
    * @param lines the lines of the names so far, by name in lower case. It gets the new ones.
+   * @throws YamlError if there are too many
    */
   named(section: Entry | undefined, noun: string, lines: Map<string, number>): Entry[] {
     if (section === undefined) return [];
@@ -51,6 +56,8 @@ export class TreeReader {
       else if (!isName(key))
         this.refuse(line, `the name of ${noun} ${quoted(key)} ${brokenRule(key, NAME_RULE)}`);
       lines.set(key.toLowerCase(), first ?? line);
+      if (lines.size > MAX_CACHES)
+        throw new YamlError(line, `the file has more than ${MAX_CACHES} ${noun}s, which is the limit`);
       return first === undefined;
     });
   }
@@ -65,6 +72,7 @@ export class TreeReader {
     const values = new Map<string, Value>();
     const entries = new Map<string, Entry>();
     for (const entry of this.#entriesOf(mapping, owner)) {
+      if (keys.ignored?.test(entry.key)) continue;
       const { line } = entry;
       const [name, key] = lookUp(entry.key, keys, sections);
       const first = entries.get(name ?? '');
@@ -82,14 +90,18 @@ export class TreeReader {
 
   #entriesOf({ line, value }: Entry, owner: string): readonly Entry[] {
     if (value.kind === 'map') return value.entries;
-    const found =
-      value.kind === 'list' ? 'is a list' : value.text === null ? 'is empty' : 'is a single value';
+    if (isEmpty(value)) return [];
+    const found = value.kind === 'list' ? 'is a list' : 'is a single value';
     this.refuse(line, `${owner} ${found}: it must have lines of the form "name: value", indented below it`);
     return [];
   }
 
   #valueOf({ line, value: node }: Entry, place: string, key: Key): Value | undefined {
     const text = textOf(node, key);
+    if (text !== null && text.length > MAX_VALUE_LENGTH && !key.isList) {
+      this.refuse(line, `${place} has more than ${MAX_VALUE_LENGTH} characters, which is the limit`);
+      return undefined;
+    }
     const value = text === null || text.includes(UNDECODABLE) ? undefined : key.read(text);
     if (value !== undefined) return value;
     const found = node.kind === 'text' ? ' has no value:' : ' is not a single value:';
@@ -98,6 +110,10 @@ export class TreeReader {
     return undefined;
   }
 }
+
+/** A section is left like this when its last line is commented out, or when a template's loop has no items. */
+const isEmpty = (node: YamlNode): boolean =>
+  node.kind === 'list' ? node.items.length === 0 : node.kind === 'text' && node.text === null;
 
 function textOf(node: YamlNode, key: Key): string | null {
   if (node.kind === 'text') return node.text?.trim() ?? null;

@@ -27,20 +27,42 @@ export class YamlError extends Error {
 
 const NO_VALUE: YamlNode = { kind: 'text', text: null };
 
+/** Each of these may start a few nodes, which cost the parser far more than their text. */
+const ITEM = /\r\n?|[\n,[\]{]|[-?][ \t\u00A0]/g;
+
+/** The most caches, with every key on a line of its own, need about four fifths of this. */
+const MAX_ITEMS = 700_000;
+
+/** The indentation of a line between braces, if it has a tab or the line closes them. */
+const INDENT_IN_BRACES = /(?<=[{[,][ \t]*(?:#.*)?\n) *\t[ \t]*|^[ \t]{0,15}(?=[}\]])/gm;
+
 /** @throws YamlError */
 export function parseYaml(text: string): YamlNode {
+  refuseManyItems(text);
   // Text that was copied from a web page may have no-break spaces.
   const source = text
     .replace(/^\uFEFF/, '')
     .replace(/\r\n?/g, '\n')
-    .replaceAll('\u00A0', ' ');
+    .replaceAll('\u00A0', ' ')
+    .replace(INDENT_IN_BRACES, ' '.repeat(16));
+  // js-yaml refuses tabs between braces. Values keep theirs, because they are read from `source`.
+  const withoutTabs = source.replace(/\S.*/g, (line) => line.replaceAll('\t', ' '));
   try {
-    return new TreeBuilder(source, parseEvents(source, {})).document();
+    return new TreeBuilder(source, parseEvents(withoutTabs, {})).document();
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     const index = error.mark?.line ?? 0;
     const line = source.split('\n', index + 1)[index]?.slice(0, 500) ?? '';
     throw new YamlError(index + 1, `not valid YAML: ${error.reason}${adviceFor(line)}`);
+  }
+}
+
+function refuseManyItems(text: string): void {
+  let [items, line] = [0, 1];
+  for (const [mark] of text.matchAll(ITEM)) {
+    if (++items > MAX_ITEMS)
+      throw new YamlError(line, `the file has more than ${MAX_ITEMS} lines and items, which is the limit`);
+    if (/^[\r\n]/.test(mark)) line++;
   }
 }
 

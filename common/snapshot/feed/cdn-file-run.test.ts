@@ -144,6 +144,27 @@ describe('a feed from a CDN file', () => {
     );
   });
 
+  it('applies an edit of a file that is rewritten every second', async (t) => {
+    const cdn = await follow(t, EXAMPLE);
+    for (let second = 0; second < 12; second++) {
+      fs.writeFileSync(cdn.file, `# written at ${second}\n${second < 4 ? EXAMPLE : UNDRAINED}`);
+      await cdn.pass(1);
+    }
+    assert.deepEqual([cdn.statuses(), cdn.lines], [['REPORTED', 'REPORTED'], []]);
+    assert.ok(cdn.snapshots.length <= 3);
+  });
+
+  it('reports a file whose content changes every second, until it stays', async (t) => {
+    const cdn = await follow(t, EXAMPLE);
+    for (let second = 1; second <= 6; second++) {
+      fs.writeFileSync(cdn.file, `x-time: ${'1'.repeat(second)}\n${UNDRAINED}`);
+      await cdn.pass(1);
+    }
+    assert.match(cdn.lines.join(), /it changes every second/);
+    await cdn.pass(1);
+    assert.deepEqual([cdn.statuses(), cdn.status().lastError], [['REPORTED', 'REPORTED'], null]);
+  });
+
   const blockStyle = withCaches(12).replace(/ \{ (.*) \}/g, '\n        $1');
   it('still refuses a file that breaks off after a reload', async (t) => {
     const cdn = await follow(t, blockStyle);

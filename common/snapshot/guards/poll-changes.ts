@@ -19,19 +19,25 @@ export interface PollChanges {
   readonly polled: number;
 }
 
-/** The parameters that decide how a cache is polled, each with its value as a string. */
-const PROFILE_SETTINGS: Readonly<Record<string, (profile: Profile) => string>> = {
+/** A setting is undefined if it is unset and earlier releases lack it, so that they get the same hash. */
+type Setting = string | undefined;
+
+/** The parameters that decide how a cache is polled, each with its value. */
+const PROFILE_SETTINGS: Readonly<Record<string, (profile: Profile) => Setting>> = {
   'health.polling.url': ({ pollingUrl, pollingAuthorization }) => `${pollingUrl} ${pollingAuthorization}`,
   'health.polling.format': ({ pollingFormat }) => pollingFormat,
   'health.polling.type': ({ pollingType }) => pollingType,
   'health.service.url': ({ service }) => `${service?.url} ${service?.authorization}`,
   'health.service.host': ({ service }) => `${service?.host}`,
+  'health.service.status': ({ service }) => service?.statuses?.join(),
+  'health.service.body': ({ service }) => service?.body,
   'health.connection.timeout': ({ connectionTimeoutMs }) => `${connectionTimeoutMs}`,
 };
 
 /** The same for the fields of a server. */
-const SERVER_SETTINGS: Readonly<Record<string, (server: CacheServer, documents: Documents) => string>> = {
+const SERVER_SETTINGS: Readonly<Record<string, (server: CacheServer, documents: Documents) => Setting>> = {
   'the domain': ({ fqdn }) => fqdn,
+  'the management address': ({ managementAddress }) => managementAddress,
   'the port': ({ name, port, httpsPort }, { crConfig }) =>
     `${port} ${httpsPort || crConfig.httpsPorts?.get(name)}`,
   'the interfaces': ({ interfaces }) => {
@@ -48,10 +54,10 @@ const SETTING_NAMES = [...Object.keys(PROFILE_SETTINGS), ...Object.keys(SERVER_S
 const SERVER_READERS = Object.values(SERVER_SETTINGS);
 
 /** Thousands of caches share a profile. */
-const profileValues = new WeakMap<Profile, readonly string[]>();
+const profileValues = new WeakMap<Profile, readonly Setting[]>();
 
 /** Returns the values in the order of `SETTING_NAMES`, or none if the cache or its profile is missing. */
-function settingsOf(cache: CacheName, documents: Documents): readonly string[] {
+function settingsOf(cache: CacheName, documents: Documents): readonly Setting[] {
   const server = documents.monitoring.caches.get(cache);
   const profile = server && documents.monitoring.profiles.get(server.profile);
   if (server === undefined || profile === undefined) return [];
@@ -110,8 +116,10 @@ export function pollSettingsHash(documents: Documents): string {
   const known = hashes.get(monitoring);
   if (known?.crConfig === crConfig) return known.hash;
   const digest = createHash('sha256');
-  for (const cache of [...monitoring.caches.keys()].sort())
-    digest.update(`${cache}\0${settingsOf(cache, documents).join('\0')}\n`);
+  for (const cache of [...monitoring.caches.keys()].sort()) {
+    const settings = settingsOf(cache, documents).filter((setting) => setting !== undefined);
+    digest.update(`${cache}\0${settings.join('\0')}\n`);
+  }
   const hash = digest.digest('hex').slice(0, 16);
   hashes.set(monitoring, { crConfig, hash });
   return hash;

@@ -21,6 +21,8 @@ function contentHash({ caches, monitors, cachegroups, profiles, parameters }: Mo
       ...profile,
       thresholds: profile.thresholds.map((one) => JSON.stringify(one)).sort(),
       service: [service?.url, service?.host],
+      statuses: service?.statuses,
+      body: service?.body,
     }),
   );
   const entries = [...caches.values(), ...monitors.values(), ...cachegroups, ...shown, ...parameters];

@@ -36,6 +36,35 @@ for (const options of VARIANTS) {
   });
 }
 
+for (const options of VARIANTS) {
+  it(`a slow service URL counts once it is slow for all, with ${JSON.stringify(options)}`, async () => {
+    const cdn = await started(
+      new SimulatedCdn({
+        groups: GROUPS,
+        hasServiceUrl: true,
+        serviceTimeMs: 500,
+        ...DEFAULT_FAILOVER,
+        ...options,
+      }),
+    );
+    change(cdn, 'a1-0', { serviceDelayMs: ({ group }) => (group === 'a' ? 800 : 0) });
+    forbidDown(cdn);
+    for (const monitor of (await cdn.run(30_000)).alive)
+      assert.match(
+        statusText(monitor.verdictOn(cacheName('a1-0'))),
+        /^REPORTED - available; slow only from /,
+      );
+    cdn.onVerdict = null;
+    change(cdn, 'a1-0', { serviceDelayMs: () => 800 });
+    await keepsDown(await cdn.run(options.protection ? 20_000 : 10_000), ['a1-0'], 20_000);
+    for (const monitor of cdn.alive)
+      assert.match(statusText(monitor.verdictOn(cacheName('a1-0'))), /serviceTime too high/);
+    // It gets no hold.
+    cdn.caches[0]?.recover();
+    assertDown(await cdn.run(20_000), []);
+  });
+}
+
 for (const fault of [{ state: 'full' }, { hasFailedDisk: true }] as const) {
   it(`a slow poll still finds and lifts ${JSON.stringify(fault)}`, async () => {
     const cdn = await congested({ hasStatPolls: true });

@@ -4,8 +4,8 @@ import { cacheName } from '../../../common/ids.ts';
 import { warningText } from '../../../common/snapshot/warning.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
 import type { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
+import { findingLines } from '../../health/cache-findings.ts';
 import { monitoredCache } from '../../health/testing/builders.ts';
-import { findingLines } from './cache-findings.ts';
 import { assertFindings, check, smallCdn } from './testing/checking.ts';
 import { trialIntervalMs } from './trial-polls.ts';
 import { UncheckedThresholds } from './unchecked-thresholds.ts';
@@ -122,16 +122,16 @@ describe('the findings on thousands of caches', () => {
       const address = index % 2 === 0 ? `192.0.2.${index % 250}` : `[2001:db8::${index}]`;
       return `id ${name} url http://${address}:80/_astats fetch error: dial tcp ${address}:80: refused`;
     });
-    const lines = findingLines(many, 'would be down', false);
+    const lines = findingLines(many, 'would be down', false, '--all lists them');
     assert.equal(lines.length, 4);
     assert.match(lines[0] ?? '', /^edge-2000 would be down: .*refused; likewise 1999 caches \(edge-2001, /);
-    assert.equal(findingLines(many, 'would be down', true).length, 3000);
+    assert.equal(findingLines(many, 'would be down', true, '--all lists them').length, 3000);
   });
 
   test('are cut off if the reasons all differ', () => {
     const many = findings(100, (_, index) => `status ${index}`);
     assert.match(
-      findingLines(many, 'would be down', false)[20] ?? '',
+      findingLines(many, 'would be down', false, '--all lists them')[20] ?? '',
       /^80 caches .* for other reasons; --all/,
     );
   });

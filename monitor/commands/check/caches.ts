@@ -1,29 +1,30 @@
 /** The part of the check that `--poll` adds. */
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
-import { counted, plural, someNames } from '../../../common/message-text.ts';
+import { counted, plural } from '../../../common/message-text.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { Responsibility } from '../../fleet/ownership/responsibility.ts';
 import type { Plan } from '../../fleet/plans/plan.ts';
+import { type CacheFinding, findingLines, kindOf } from '../../health/cache-findings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
-import { statusText } from '../../health/status-text.ts';
+import { statusText, statusWithAdvice } from '../../health/status-text.ts';
 import { passesAllChecks } from '../../health/verdict.ts';
-import { type CacheFinding, findingLines, kindOf } from './cache-findings.ts';
 import type { Report } from './report.ts';
-import { lacksRate, pollUntilJudged } from './trial-polls.ts';
+import { lacksRate, pollUntilJudged, type TrialOptions } from './trial-polls.ts';
 import { UncheckedThresholds } from './unchecked-thresholds.ts';
 
-export interface CacheCheckOptions {
+export interface CacheCheckOptions extends Pick<TrialOptions, 'userAgent' | 'secureContext'> {
   readonly self: MonitorName;
-  readonly userAgent: string;
   /** Prints a line for each cache, however many there are. */
   readonly showsAll: boolean;
 }
 
 /** The status after the last failed health poll over each family. */
 type Failures = Partial<Record<Family, string>>;
+
+const ALL_HINT = '--all lists them';
 
 const FAMILY_NAMES = { ipv4: 'IPv4', ipv6: 'IPv6' } as const;
 
@@ -47,10 +48,10 @@ export async function checkCaches(plan: Plan, options: CacheCheckOptions, report
     if (poller === 'stat') {
       if (outcome.kind === 'sample') thresholds.addStatistics(state.monitored, outcome.sample.stats);
     } else if (state.verdict?.[`${family}Available`] !== true) {
-      getOrCreate(failures, cache, (): Failures => ({}))[family] = reasonOf(state, poll);
+      getOrCreate(failures, cache, (): Failures => ({}))[family] = statusWithAdvice(state.verdict);
     }
   };
-  const states = await pollUntilJudged({ plan: plan.caches, targets, ...options, onPoll }, report);
+  const states = await pollUntilJudged({ plan: plan.caches, targets, ...options, onPoll });
 
   const judged = states.sorted.filter(({ monitored }) => reported.has(monitored.name));
   for (const { monitored, polls } of judged)
@@ -67,15 +68,6 @@ function ownCaches({ caches, groups }: Plan, self: MonitorName): readonly Monito
   const alone = { liveMembers: new Set<never>() };
   const responsibility = new Responsibility(assignment, self, alone, onlyCaches);
   return all.filter(({ name, server }) => responsibility.isMine(name, server.cachegroup));
-}
-
-/** Returns the status. If a monitored interface is missing, it adds those that the cache has. */
-function reasonOf({ monitored, verdict }: CacheState, { outcome }: ParsedPoll): string {
-  const status = statusText(verdict);
-  if (outcome.kind === 'error') return status;
-  const { interfaces } = outcome.sample;
-  if (monitored.monitoredInterfaces.every(({ name }) => interfaces.has(name))) return status;
-  return `${status} (the cache reports ${someNames([...interfaces.keys()]) || 'no interface'})`;
 }
 
 function reportVerdicts(
@@ -105,13 +97,13 @@ function reportVerdicts(
     if (statError !== null) warn('would have no statistics, because stat polls fail', statError);
   }
   for (const [what, findings] of warnings)
-    for (const line of findingLines(findings, what, showsAll)) report.warn(line);
+    for (const line of findingLines(findings, what, showsAll, ALL_HINT)) report.warn(line);
   const unmeasured = states.filter(mayBeOverloaded).map(({ monitored }) => monitored.name);
   if (unmeasured.length > 0)
     report.warn(
       `the bandwidth of ${counted(unmeasured)} may exceed its limit: the check was too short to measure it precisely`,
     );
-  for (const line of findingLines(down, 'would be down', showsAll)) report.fail('caches', line);
+  for (const line of findingLines(down, 'would be down', showsAll, ALL_HINT)) report.fail('caches', line);
   const summary = `${states.length - down.length} of ${plural(states.length, 'cache')} would be available`;
   if (down.length === 0) report.ok(summary);
   else report.note(summary);

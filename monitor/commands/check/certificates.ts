@@ -6,6 +6,7 @@ import { certificatesIn } from '../../../common/pem.ts';
 import { hostsOfSite, listedSites } from '../../../common/sites/listed-sites.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { CheckArguments } from '../../config/arguments.ts';
+import { CacheTls } from '../../config/cache-tls.ts';
 import { readClientCertificate } from '../../config/credential-files.ts';
 import type { MonitorSettings, OpsSettings, SiteSettings } from '../../config/settings.ts';
 import { readText } from '../../config/text-file.ts';
@@ -51,12 +52,17 @@ export async function checkOpsCertificates(
 
 /** Checks the certificates that `traffic_monitor.cfg` names. */
 export async function checkMonitorCertificates(
-  { cachePollingCaFile: caFile, site }: MonitorSettings,
+  { cachePollingCaFile: caFile, site, ...settings }: MonitorSettings,
   args: CheckArguments,
   report: Report,
 ): Promise<void> {
   if (site !== null && ![site.certFile, site.keyFile, site.caFile].includes(''))
     await checkSite(site, args, report);
+  const tls = new CacheTls();
+  // A pair that cannot be used has been reported with the settings.
+  await tls.load({ ...settings, cachePollingCaFile: null }).catch(() => {});
+  if (tls.pair !== null)
+    checkChain(`"cache_polling_cert_file" ${settings.cachePollingCertFile}`, tls.pair.cert, args, report);
   if (caFile === null) return;
   try {
     checkAuthorities(`"cache_polling_ca_file" ${caFile}`, await readText(caFile), report);

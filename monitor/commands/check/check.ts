@@ -12,6 +12,7 @@ import type { Environment } from '../../config/read-settings.ts';
 import { cdnFileName, type Settings, shortHostname } from '../../config/settings.ts';
 import { type AssignmentState, MissingAssignmentError } from '../../fleet/plans/group-plan.ts';
 import type { Plan } from '../../fleet/plans/plan.ts';
+import { CacheAccess } from '../../pipeline/cache-access.ts';
 import { familiesOfHost } from '../../pipeline/host-families.ts';
 import { parameterWarnings } from '../../planning/parameter-warnings.ts';
 import { planMonitoring } from '../../planning/plan.ts';
@@ -34,6 +35,9 @@ export interface CheckOptions {
   /** The time that Traffic Ops gets. Replaced in tests. */
   readonly deadlineMs?: number;
 }
+
+/** The time for looking up the caches that are listed by name. */
+const LOOKUPS_MS = 30_000;
 
 /** Runs the check for this command line, and returns its exit code. */
 export async function runCheck(argv: readonly string[], options: CheckOptions): Promise<number> {
@@ -63,9 +67,20 @@ async function check(args: CheckArguments, options: CheckOptions, report: Report
   const snapshot = await find(settings, options, report);
   if (isFilesOnly) return;
   if (snapshot !== null && monitor.site !== null) await checkSiteHosts(monitor.site, snapshot, report);
-  const plan = snapshot && (await checkPlan(snapshot, settings, assignment, report));
-  if (plan !== null && args.depth === 'caches')
-    await checkCaches(plan, { self, userAgent: options.userAgent, showsAll: args.showsAll }, report);
+  if (snapshot === null) return;
+  const { environment, userAgent } = options;
+  const access = new CacheAccess({ settings: () => monitor, environment, log: report.log });
+  try {
+    await access.start();
+    await access.follow(snapshot.monitoring, LOOKUPS_MS);
+    const filled = { ...snapshot, monitoring: access.fill(snapshot.monitoring) };
+    const plan = await checkPlan(filled, settings, assignment, report);
+    const secureContext = () => access.secureContext;
+    if (plan !== null && args.depth === 'caches')
+      await checkCaches(plan, { self, userAgent, secureContext, showsAll: args.showsAll }, report);
+  } finally {
+    await access.stop();
+  }
 }
 
 async function checkFiles(
@@ -84,7 +99,7 @@ async function checkFiles(
   }
   if (monitor !== null) {
     await checkMonitorCertificates(monitor, args, report);
-    await checkMonitorLocations(monitor, report);
+    await checkMonitorLocations(monitor, report, args.data);
   }
   return settings;
 }

@@ -3,12 +3,17 @@ import { access, constants, readlink, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { nullIfMissing } from '../../../common/files.ts';
 import { messageOf } from '../../../common/log.ts';
+import { dataFolderProblem } from '../../config/data-folder.ts';
 import type { MonitorSettings, OpsSettings } from '../../config/settings.ts';
 import { readStaticPages } from '../../serve/http/static-pages.ts';
 import type { Report } from './report.ts';
 
 /** Checks the logs, backup files, web UI and metrics socket of `traffic_monitor.cfg`. */
-export async function checkMonitorLocations(settings: MonitorSettings, report: Report): Promise<void> {
+export async function checkMonitorLocations(
+  settings: MonitorSettings,
+  report: Report,
+  data?: string,
+): Promise<void> {
   for (const [name, location] of Object.entries(settings.logs)) {
     if (location.to !== 'file') continue;
     const problem = await problemOf(() => assertAppendable(path.resolve(location.path)));
@@ -16,7 +21,9 @@ export async function checkMonitorLocations(settings: MonitorSettings, report: R
     const what = `"log_location_${name}" ${location.path} cannot be opened: ${problem}`;
     report.fail('files', `${what}; create its folder, and let the monitor's user write there`);
   }
-  await checkBackupFiles(settings, report);
+  const dataProblem = data === undefined ? null : await problemOf(() => assertFolder(path.resolve(data)));
+  if (dataProblem !== null) report.fail('files', dataFolderProblem(`${data}`, dataProblem));
+  if (data === undefined) await checkBackupFiles(settings, report);
   await readStaticPages(settings.staticFileDir, (message) => report.warn(message));
   const socket = settings.statsdMdmSocket;
   const problem = socket === null ? null : await problemOf(() => access(socket, constants.W_OK));
@@ -63,6 +70,14 @@ async function assertReplaceable(file: string): Promise<void> {
   if (found.isCharacterDevice()) return access(file, constants.W_OK);
   if (!found.isFile()) throw new Error('it exists, but is not a regular file');
   return assertCreatable(await realpath(file)).catch(() => access(file, constants.W_OK));
+}
+
+/** A start creates the folder and its parents. */
+async function assertFolder(folder: string): Promise<void> {
+  const found = await statIfPresent(folder);
+  if (found === null) return assertFolder(path.dirname(folder));
+  if (!found.isDirectory()) throw new Error('it is not a folder');
+  return access(folder, constants.W_OK | constants.X_OK);
 }
 
 const assertCreatable = (file: string): Promise<void> =>

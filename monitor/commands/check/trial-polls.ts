@@ -1,7 +1,6 @@
 /** Polls caches until each has a verdict. It keeps no statistics, so it needs little memory beside a monitor. */
 
 import type { CacheName } from '../../../common/ids.ts';
-import { CacheAuthorities } from '../../config/cache-authorities.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
@@ -10,15 +9,16 @@ import { isBandwidthStat } from '../../health/thresholds.ts';
 import { ShapeMemory } from '../../parse/shape-memory.ts';
 import type { CachePlan } from '../../pipeline/cache-plan.ts';
 import { parsePoll } from '../../pipeline/parse-poll.ts';
+import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import { CachePoller } from '../../poll/cache-poller.ts';
 import { GzipGuard } from '../../poll/gzip-guard.ts';
 import { type PollTarget, statTarget } from '../../poll/poll-targets.ts';
-import type { Report } from './report.ts';
 
 export interface TrialOptions {
   readonly plan: CachePlan;
   readonly targets: readonly PollTarget[];
   readonly userAgent: string;
+  readonly secureContext: ConnectionOptions['secureContext'];
   /** Called after each poll has been recorded in `state`. */
   readonly onPoll: (poll: ParsedPoll, state: CacheState) => void;
 }
@@ -40,17 +40,14 @@ export const trialIntervalMs = (poller: PollerName, configuredMs: number, caches
   Math.max(Math.min(configuredMs, MAX_INTERVAL_MS), (caches * 1000) / MAX_POLLS_PER_SECOND[poller]);
 
 /** Sends stat polls first: a violated threshold of the payload then counts in the verdict of every health poll. */
-export async function pollUntilJudged(options: TrialOptions, report: Report): Promise<CacheStates> {
-  const { plan, targets, userAgent, onPoll } = options;
+export async function pollUntilJudged(options: TrialOptions): Promise<CacheStates> {
+  const { plan, targets, userAgent, secureContext, onPoll } = options;
   const { health, settings, parameters } = plan;
   const ignore = (): void => {};
   const states = new CacheStates(ignore, ignore);
   // `health.fall` and `health.rise` would hide the result of the latest poll.
   const monitoredCaches = health.monitoredCaches.map(({ protection: _, ...cache }) => cache);
   states.apply({ ...health, monitoredCaches }, Date.now());
-  const authorities = new CacheAuthorities(report.log);
-  await authorities.follow(settings.cachePollingCaFile);
-  authorities.stop();
   const shapes = new ShapeMemory();
   const gzip = new GzipGuard();
 
@@ -63,7 +60,7 @@ export async function pollUntilJudged(options: TrialOptions, report: Report): Pr
       seed: `check ${name}`,
       maxEarlyPolls: 0,
       gzip,
-      secureContext: () => authorities.context,
+      secureContext,
       onResult: (result) => {
         const { cache, probes } = result.target;
         const [state, polls] = [states.get(cache), pending.get(cache)];

@@ -35,8 +35,11 @@ export class UncheckedThresholds {
   /** Call it once per cache, with its last vitals. */
   addVitals(cache: MonitoredCache, vitals: Vitals): void {
     for (const { stat } of cache.computedThresholds) {
-      this.#add(cache, stat, checkedStat(stat, { vitals, queryTimeMs: 0 }) !== undefined, () =>
-        whyUnchecked(stat),
+      this.#add(
+        cache,
+        stat,
+        checkedStat(stat, { vitals, queryTimeMs: 0, serviceTimeMs: 0 }) !== undefined,
+        () => whyUnchecked(stat),
       );
     }
   }

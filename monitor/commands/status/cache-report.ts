@@ -35,6 +35,8 @@ export interface CacheReport {
   readonly cache: CacheStatus & Pick<CacheDetail, 'fqdn' | 'profile' | 'hasIpv4' | 'hasIpv6'>;
   /** The monitor that has measured `limits` and `polls`, or null if no monitor that polls the cache was reached. */
   readonly measuredBy: string | null;
+  /** The time that the service URL took in the last poll. Null if that failed, or if there is no such URL. */
+  readonly serviceMs: number | null;
   readonly limits: readonly Limit[];
   /** `from` is the monitor or group that has reported the verdict, or null if it is the monitor's own. */
   readonly verdicts: readonly InWords<MonitorVerdict & { readonly from: string | null }>[];
@@ -49,7 +51,7 @@ export interface CacheReport {
 
 /** Earlier releases lack these members. */
 type Added = 'familyFailures' | 'limits' | 'peers' | 'polledBy' | 'pollerError' | 'pollerVerdicts';
-type Detail = Omit<CacheDetail, Added> & Partial<CacheDetail>;
+type Detail = Omit<CacheDetail, Added | 'health'> & Partial<CacheDetail>;
 
 /** @throws {CommandError} if the monitor does not answer, or the cache does not exist */
 export async function readCacheReport(client: StatusClient, given: string): Promise<CacheReport> {
@@ -65,7 +67,7 @@ export async function readCacheReport(client: StatusClient, given: string): Prom
       .read<{ changes: Change[] }>(`api/changes?only=all&limit=${MAX_CHANGES}&cache=${name}`, 'changes')
       .catch(missing('changes')),
   ]);
-  const { fqdn, profile, hasIpv4, hasIpv6, isPolledHere, polledBy, pollerError } = detail;
+  const { fqdn, profile, hasIpv4, hasIpv6, isPolledHere, polledBy, pollerError, health } = detail;
   const isPolledElsewhere =
     !isPolledHere && groups.mode === 'distributed' && /^(REPORTED|ADMIN_DOWN)$/i.test(row.status);
   const problem = pollerError || (isPolledElsewhere && polledBy === undefined && OLDER_MONITOR);
@@ -76,6 +78,7 @@ export async function readCacheReport(client: StatusClient, given: string): Prom
     monitor,
     cache: { ...cache, fqdn, profile, hasIpv4, hasIpv6 },
     measuredBy,
+    serviceMs: (health?.error === null ? health.serviceMs : null) ?? null,
     limits: detail.limits ?? detail.thresholds.map(withoutValue),
     verdicts: verdictsOf(monitor.name, detail),
     polls: measuredBy === null ? [] : (history?.polls.slice(-MAX_POLLS).reverse() ?? []),

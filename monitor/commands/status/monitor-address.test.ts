@@ -5,16 +5,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { makeCertificates } from '../../testing/certificates.ts';
-import { httpServer, portOf } from '../../testing/servers.ts';
+import { freePort, httpServer, portOf } from '../../testing/servers.ts';
 import { findMonitor } from './monitor-address.ts';
 import { askStatus } from './status.ts';
 import { fakeMonitor } from './testing/fake-monitor.ts';
 
-function machine(t: TestContext) {
+function machine(t: TestContext, listen = '127.68.9.1:9') {
   const folder = mkdtempSync(join(tmpdir(), 'status-'));
   t.after(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, 'cwd'));
-  const places = { firstProcess: folder, files: [join(folder, 'image.cfg'), join(folder, 'package.cfg')] };
+  const places = {
+    firstProcess: folder,
+    files: [join(folder, 'image.cfg'), join(folder, 'package.cfg')],
+    listen,
+  };
   return {
     write(name: string, content: object | string | Buffer): string {
       const isText = typeof content === 'string' || Buffer.isBuffer(content);
@@ -40,7 +44,6 @@ describe('the local monitor', () => {
 
   it('has the file of the first process, or else of the image, or else of the package', async (t) => {
     const { write, find } = machine(t);
-    await assert.rejects(find(), /found no local monitor: .*use --url URL or --opsCfg FILE/);
     write('cmdline', '/sbin/init\0');
     for (const [port, name] of ['package.cfg', 'image.cfg'].entries()) {
       write(name, { httpListener: `:${port + 1}` });
@@ -50,6 +53,26 @@ describe('the local monitor', () => {
     for (const args of [`--opsCfg\0${file}`, '-opsCfg=own.cfg']) {
       write('cmdline', `node\0monitor/main.ts\0${args}\0--config\0other.cfg\0`);
       assert.equal(await find(), 'http://127.0.0.1:3/');
+    }
+  });
+
+  it('with --cdn is at the default address, or at that of the first process', async (t) => {
+    const { write, find } = machine(t);
+    assert.equal(await find(), 'http://127.68.9.1:9/');
+    write('cmdline', 'node\0monitor/main.ts\0--cdn\0cdn.yaml\0--listen=:81\0');
+    assert.equal(await find(), 'http://127.0.0.1:81/');
+  });
+
+  it("is at the default address if the package's file is unused", async (t) => {
+    const [byFlags, byFile] = [await httpServer(t, () => {}), await httpServer(t, () => {})];
+    const { write, find } = machine(t, `127.0.0.1:${byFlags.port}`);
+    for (const [content, { port }] of [
+      [{ httpListener: `:${await freePort()}` }, byFlags],
+      ['unreadable', byFlags],
+      [{ httpListener: `:${byFile.port}` }, byFile],
+    ] as const) {
+      write('package.cfg', content);
+      assert.equal(await find(), `http://127.0.0.1:${port}/`);
     }
   });
 

@@ -1,11 +1,13 @@
 /** Finds the monitor to ask. */
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { isIPv6 } from 'node:net';
+import { connect, isIPv6 } from 'node:net';
 import path from 'node:path';
+import { hostOf } from '../../../common/http/host-names.ts';
 import { parseListenAddress } from '../../../common/listen-address.ts';
 import { messageOf } from '../../../common/log.ts';
 import { certificatesIn } from '../../../common/pem.ts';
+import { DEFAULT_LISTEN } from '../../config/arguments.ts';
 import { parseOpsSettings } from '../../config/ops-settings.ts';
 import { readText } from '../../config/text-file.ts';
 import type { StatusOptions } from './arguments.ts';
@@ -16,7 +18,7 @@ export interface MonitorAddress {
   readonly url: URL;
   /** The trusted certificates as PEM, or null for those of the system. */
   readonly ca: string | null;
-  /** The `traffic_ops.cfg` that names the address, or null if the user gave it. */
+  /** Where the address of a local monitor is from, such as its `traffic_ops.cfg`. Null if the user gave it. */
   readonly foundIn: string | null;
 }
 
@@ -24,12 +26,15 @@ export interface Places {
   /** The folder in `/proc` of the first process. In a container, that is the monitor. */
   readonly firstProcess: string;
   readonly files: readonly string[];
+  /** The default of `--listen`. */
+  readonly listen: string;
 }
 
 /** The files are those of the image, and of the `.rpm` and `.deb`. */
 const USUAL_PLACES: Places = {
   firstProcess: '/proc/1',
   files: ['/etc/traffic-monitor/traffic_ops.cfg', '/opt/traffic_monitor/conf/traffic_ops.cfg'],
+  listen: DEFAULT_LISTEN,
 };
 
 /** Returns `--url`, or the listener of the local monitor. @throws {CommandError} if it cannot find one */
@@ -39,19 +44,49 @@ export async function findMonitor(
 ): Promise<MonitorAddress> {
   const ca = caFile === null ? null : await readCertificates(caFile, '--ca');
   if (url !== null) return { url, ca, foundIn: null };
-  const file = opsCfg ?? (await opsCfgOfProcess(places.firstProcess)) ?? places.files.find(mayExist);
-  if (file === undefined)
-    throw new CommandError(
-      EXIT.usage,
-      `found no local monitor: ${places.files.join(' and ')} do not exist; use --url URL or --opsCfg FILE`,
-    );
+  if (opsCfg !== null) return addressIn(opsCfg, ca);
+  // Other systems have no /proc, and it may be hidden from this user.
+  const commandLine = await readFile(path.join(places.firstProcess, 'cmdline'), 'utf8').catch(() => '');
+  const flag = (name: string) => new RegExp(`\\0--?${name}[=\\0]([^\\0]+)`).exec(commandLine)?.[1];
+  const named = flag('opsCfg');
+  if (named !== undefined)
+    return addressIn(path.isAbsolute(named) ? named : `${places.firstProcess}/cwd/${named}`, ca);
+  const listen = flag('cdn') && flag('listen');
+  const byFlags = {
+    url: urlOf(parseListenAddress(listen || places.listen), false),
+    ca,
+    foundIn: listen ? '--listen' : 'the default of --listen',
+  };
+  const file = flag('cdn') ? undefined : places.files.find(mayExist);
+  if (file === undefined) return byFlags;
+  // The packages install this file even if the monitor runs with --cdn.
+  const byFile = addressIn(file, ca);
+  const isInUse = await byFile.then(
+    ({ url }) => isListening(url),
+    () => false,
+  );
+  return !isInUse && (await isListening(byFlags.url)) ? byFlags : byFile;
+}
+
+async function addressIn(file: string, ca: string | null): Promise<MonitorAddress> {
   const { listener, isHttps, certFile } = await readListener(file);
-  const host = LOOPBACK.get(listener.host) ?? listener.host ?? '';
   return {
-    url: new URL(`${isHttps ? 'https' : 'http'}://${authorityOf(host, listener.port)}/`),
+    url: urlOf(listener, isHttps),
     ca: ca ?? (isHttps ? await readCertificates(certFile, `certFile of ${file}`) : null),
     foundIn: file,
   };
+}
+
+const urlOf = ({ host, port }: ReturnType<typeof parseListenAddress>, isHttps: boolean): URL =>
+  new URL(`${isHttps ? 'https' : 'http'}://${authorityOf(LOOPBACK.get(host) ?? host ?? '', port)}/`);
+
+/** A local port accepts or refuses immediately, unless its monitor is overloaded. That counts as listening. */
+function isListening({ href, port, protocol }: URL): Promise<boolean> {
+  const socket = connect(Number(port || (protocol === 'https:' ? 443 : 80)), hostOf(href));
+  return new Promise<boolean>((resolve) => {
+    socket.setTimeout(1000, () => resolve(true));
+    socket.on('connect', () => resolve(true)).on('error', () => resolve(false));
+  }).finally(() => socket.destroy());
 }
 
 /** Returns `host:port` for a URL. */
@@ -71,13 +106,6 @@ function mayExist(file: string): boolean {
     // This user may not enter the folder. Reading the file reports that.
     return true;
   }
-}
-
-async function opsCfgOfProcess(folder: string): Promise<string | undefined> {
-  // Other systems have no /proc, and it may be hidden from this user.
-  const commandLine = await readFile(path.join(folder, 'cmdline'), 'utf8').catch(() => '');
-  const file = /\0--?opsCfg[=\0]([^\0]+)/.exec(commandLine)?.[1];
-  return file === undefined || path.isAbsolute(file) ? file : `${folder}/cwd/${file}`;
 }
 
 async function readListener(file: string) {

@@ -57,7 +57,7 @@ export function cacheLines(report: CacheReport): readonly string[] {
     ...table([
       [
         'Cache:',
-        `${cache.name} (${cache.fqdn}), ${cache.type} in ${cache.cachegroup}, profile ${cache.profile}`,
+        `${cache.name}${cache.fqdn && ` (${cache.fqdn})`}, ${cache.type} in ${cache.cachegroup}, profile ${cache.profile}`,
       ],
       ['State:', `${stateText(cache)}, seen by ${monitor.name}`],
       [
@@ -67,6 +67,7 @@ export function cacheLines(report: CacheReport): readonly string[] {
           : `${utc(since.timeMs)}${since.isLonger ? ' or earlier' : ''} (${age(since, monitor.nowMs)})`,
       ],
       ['Reason:', cache.cause],
+      ...(report.serviceMs === null ? [] : [['Service URL:', `answered in ${amount(report.serviceMs)} ms`]]),
       ...(availability === null
         ? []
         : [
@@ -101,7 +102,7 @@ export function cacheLines(report: CacheReport): readonly string[] {
         upOrDown(poll.isAvailable),
         amount(poll.durationMs),
         ...[poll.loadAverage, poll.kbpsOut].map((value) =>
-          poll.isAnswered && value !== null ? amount(value) : NONE,
+          poll.isAnswered && poll.loadAverage !== null && value !== null ? amount(value) : NONE,
         ),
       ]),
     ),

@@ -8,6 +8,7 @@ import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { oneStep } from '../../../common/work.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
+import { interfaceList } from '../../health/vitals.ts';
 import type { ParseOutcome } from '../../parse/sample.ts';
 import { ShapeMemory } from '../../parse/shape-memory.ts';
 import { AnswerQueue } from '../../pipeline/answer-queue.ts';
@@ -26,6 +27,8 @@ export interface TrialPollsOptions {
   >;
   readonly secureContext?: ConnectionOptions['secureContext'];
   readonly stalls?: EventLoopStalls;
+  /** Adds this monitor's addresses and passwords. */
+  readonly fill?: (config: MonitoringConfig) => MonitoringConfig;
 }
 
 /** Enough to tell whether a quarter of the caches fails, to within one cache of the sample. */
@@ -59,7 +62,8 @@ export type TrySample = (
 export function sampleTrial(options: TrialPollsOptions): TrySample {
   return async (changes, caches, signal) => {
     const polls = new TrialPolls(options, signal);
-    const [before, after] = [withHttpsPorts(changes.inForce), withHttpsPorts(changes.fresh)];
+    const { fill = (config) => config } = options;
+    const [before, after] = [fill(withHttpsPorts(changes.inForce)), fill(withHttpsPorts(changes.fresh))];
     const tried = sampleOf(caches, after).map(async (cache): Promise<Tried[]> => {
       const errors = await polls.poll(cache, after);
       const failed = [...errors].filter(([, error]) => error !== null);
@@ -128,7 +132,12 @@ class TrialPolls {
       if (parsed.kind === 'error') return [probe.family, parsed.reason];
       const { interfaces } = parsed.sample;
       const missing = server.interfaces.find(({ name, monitor }) => monitor && !interfaces.has(name));
-      return [probe.family, missing ? `interface ${missing.name} not found in polled data` : null];
+      return [
+        probe.family,
+        missing
+          ? `interface ${missing.name} not found in polled data (the cache reports ${interfaceList(parsed.sample)})`
+          : null,
+      ];
     });
     return new Map(await Promise.all(errors));
   }

@@ -1,4 +1,5 @@
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import { wholeMs } from '../../health/parsed-poll.ts';
 import { monitoredCapacityKbps } from '../../health/vitals.ts';
 import { interfaceLimitOf } from './traffic-limit.ts';
 
@@ -39,14 +40,14 @@ export function ownValues({
   polls,
   monitored,
 }: Pick<CacheState, 'polls'> & Partial<Pick<CacheState, 'monitored'>>): CacheValues {
-  const { isAnswering, vitals, goodDurationMs } = polls.health;
+  const { isAnswering, vitals, goodDurationMs, serviceMs } = polls.health;
   const current = isAnswering ? vitals : null;
   const interfaceLimitKbps = current && monitored && interfaceLimitOf(monitored, current);
   return {
     loadAverage: current?.loadAverage ?? null,
     kbps: current?.kbpsOut ?? null,
     connections: current === null ? null : polls.connections,
-    healthMs: Math.round(goodDurationMs),
+    healthMs: Math.round(wholeMs(goodDurationMs, serviceMs)),
     capacityKbps: monitoredCapacityKbps(vitals),
     fastestKbps: polls.capacityKbps,
     ...(interfaceLimitKbps && { interfaceLimitKbps }),

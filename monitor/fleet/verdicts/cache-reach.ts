@@ -17,10 +17,14 @@ const MAX_LISTED = 100;
 /** Returns true if a poll shows that the path to the cache is good enough. */
 export const showsReach = (
   { computedThresholds }: MonitoredCache,
-  { outcome, durationMs, pathMs = 0 }: ParsedPoll,
+  { outcome, durationMs, pathMs = 0, serviceTimeMs }: ParsedPoll,
 ): boolean =>
   outcome.kind === 'sample' &&
-  computedThresholds.every((one) => one.stat !== 'queryTime' || violation(one, durationMs - pathMs) === null);
+  computedThresholds.every((one) => {
+    const timeMs =
+      one.stat === 'queryTime' ? durationMs - pathMs : one.stat === 'serviceTime' ? serviceTimeMs : undefined;
+    return timeMs === undefined || violation(one, timeMs) === null;
+  });
 
 /** One answer is enough for a cache, so that flapping caches do not delay a rollout. */
 export function cacheReach({ caches, self }: Pick<Knowledge, 'caches' | 'self'>): CacheReach {

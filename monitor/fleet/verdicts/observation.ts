@@ -85,7 +85,7 @@ export const isReliablePoll = (one: Observation): boolean =>
 export const isServing = ({ result, verdict }: Observation): boolean =>
   result === 'failed' && isUnmeasured(verdict.cause);
 
-/** Returns true for an answer whose only fault is its `queryTime`, which may be that of the path. */
+/** Returns true for an answer whose only fault is its `queryTime` or `serviceTime`, which may be that of the path. */
 export const isSlow = ({ result, verdict }: Observation): boolean =>
   result === 'unhealthy' && findingsOf(verdict.cause).isOnlySlow === true;
 

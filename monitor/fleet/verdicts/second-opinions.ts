@@ -5,6 +5,7 @@ import { isUpOver } from '../../health/family-events.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { levelOver } from '../../health/overload.ts';
 import { Streak } from '../../health/streak.ts';
+import { fasterTimes, type PollTimes, timesOf } from '../../health/thresholds.ts';
 import { checkPoll, DOWN, type PollEvaluation } from '../../health/verdict.ts';
 import type { Address } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
@@ -31,8 +32,8 @@ export class SecondOpinions {
   readonly #queue: OpinionQueue;
   /** The second opinions in a row of each protected address. */
   readonly #streaks = new WeakMap<Address, Streak>();
-  /** The `queryTime` of the last answered poll of each address. */
-  readonly #queryTimesMs = new WeakMap<Address, number>();
+  /** The times of the last answered poll of each address. */
+  readonly #times = new WeakMap<Address, PollTimes>();
 
   constructor(known: Knowledge, own: OwnPolls, probes: Probes, queue: OpinionQueue) {
     this.#known = known;
@@ -117,10 +118,10 @@ export class SecondOpinions {
     if (durationMs > limitMs && observations.some(isTooSlow))
       return { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` };
     // One slow answer may only have lost a packet, unless it confirms that of another monitor.
-    const queryTimeMs = Math.min(evaluation.queryTimeMs, this.#queryTimesMs.get(address) ?? 0);
-    this.#queryTimesMs.set(address, evaluation.queryTimeMs);
+    const times = fasterTimes(evaluation, this.#times.get(address));
+    this.#times.set(address, timesOf(evaluation));
     if (!isAnswering(address) && observations.some(isSlow)) return evaluation;
-    return isUpOver(cache.state.decided ?? DOWN, family) ? { ...evaluation, queryTimeMs } : evaluation;
+    return isUpOver(cache.state.decided ?? DOWN, family) ? { ...evaluation, ...times } : evaluation;
   }
 
   /**

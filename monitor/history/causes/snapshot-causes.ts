@@ -32,6 +32,13 @@ const MAX_REPORTED_CHANGES = 100;
 
 const dateOf = ({ crConfig }: Documents): number | null => dateMsOf(crConfig.stats);
 
+/** Names what has changed the caches of a snapshot that is still the same. */
+function originOf(before: MonitoringConfig, now: MonitoringConfig): string {
+  if (!now.isFromFile) return "from another monitor's snapshot";
+  const isDrain = [...now.caches].some(([name, { status }]) => before.caches.get(name)?.status !== status);
+  return isDrain ? "from another monitor's CDN file" : 'from DNS';
+}
+
 /** Writes the timeline's entries about snapshots and Traffic Ops. */
 export class SnapshotCauses {
   readonly #add: (change: NewChange) => void;
@@ -96,8 +103,9 @@ export class SnapshotCauses {
       if (!this.entryOf(newer.dateMs)?.changes.length)
         this.#logPart(describeChanges(last.inForce, inForce), newer.dateMs, note, timeMs);
     } else if (last.inForce !== inForce) {
-      const note = `from another monitor's ${inForce.isFromFile ? 'CDN file' : 'snapshot'}`;
-      this.#logPart(describeChanges(last.inForce, inForce), null, note, timeMs);
+      // A new secret changes the profiles, but is no news of the CDN.
+      const changes = describeChanges({ ...last.inForce, profiles: inForce.profiles }, inForce);
+      this.#logPart(changes, null, originOf(last.inForce, inForce), timeMs);
     }
   }
 

@@ -178,6 +178,8 @@ const profileValues = (profile: Profile): Values => ({
   'credentials of health.polling.url': profile.pollingAuthorization,
   'health.service.url': profile.service?.url,
   'health.service.host': profile.service?.host,
+  'health.service.status': profile.service?.statuses?.join(', '),
+  'health.service.body': profile.service?.body,
   'credentials of health.service.url': profile.service?.authorization,
   'health.polling.format': profile.pollingFormat || undefined,
   'health.polling.type': profile.pollingType || undefined,
@@ -196,11 +198,13 @@ function isSameCache(was: CacheServer | undefined, is: CacheServer): boolean {
   const keys = Object.keys(is) as (keyof CacheServer)[];
   return (
     keys.every((key) => typeof is[key] === 'object' || is[key] === was?.[key]) &&
+    is.managementAddress === was?.managementAddress &&
     JSON.stringify(is.interfaces) === JSON.stringify(was?.interfaces)
   );
 }
 
-function cacheValues({ profile, cachegroup, type, fqdn, port, httpsPort, interfaces }: CacheServer): Values {
+function cacheValues(cache: CacheServer): Values {
+  const { profile, cachegroup, type, fqdn, port, httpsPort, interfaces, managementAddress } = cache;
   const each = (texts: (one: NetworkInterface) => string[]) => listText(interfaces.flatMap(texts));
   return {
     profile,
@@ -212,6 +216,7 @@ function cacheValues({ profile, cachegroup, type, fqdn, port, httpsPort, interfa
     'service addresses': each(({ addresses }) =>
       addresses.flatMap(({ address, serviceAddress }) => (serviceAddress ? [address] : [])),
     ),
+    'management address': managementAddress,
     'monitored interfaces': each(({ name, monitor }) => (monitor ? [name] : [])),
     maxBandwidth: each(({ name, maxBandwidth }) => (maxBandwidth ? [`${name} ${maxBandwidth} kbps`] : [])),
   };

@@ -119,6 +119,20 @@ export function cachegroupLoads(
   return loads;
 }
 
+/** Returns the cache with the highest value in each cachegroup. Of equal ones, the first wins. */
+export function highestByCachegroup(
+  caches: readonly CacheState[],
+  measure: (cache: CacheState) => number | null,
+): readonly CacheState[] {
+  const highest = new Map<string, { readonly cache: CacheState; readonly value: number }>();
+  for (const cache of caches) {
+    const [value, { cachegroup }] = [measure(cache), cache.monitored.server];
+    if (value !== null && value > (highest.get(cachegroup)?.value ?? Number.NEGATIVE_INFINITY))
+      highest.set(cachegroup, { cache, value });
+  }
+  return Array.from(highest.values(), ({ cache }) => cache);
+}
+
 /** Keyed by the list of caches, which is replaced with each snapshot. */
 const known = new WeakMap<readonly CacheState[], ReadonlySet<DeliveryServiceId>>();
 

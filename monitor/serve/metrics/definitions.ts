@@ -4,6 +4,8 @@
 export const MAX_NAMED_SERVICES = 50;
 /** Limits the series of `tm_flapping_cache_changes` and `tm_outlier_cache_error_ratio`. */
 export const MAX_NAMED_CACHES = 20;
+/** Limits the series of `tm_down_cache`. */
+export const MAX_NAMED_DOWN = 50;
 /** A cache flaps if its availability has changed this often in 15 minutes. One or two reboots stay below. */
 export const FLAPPING_CHANGES = 6;
 
@@ -34,6 +36,11 @@ export const METRICS = {
   tm_cachegroup_caches: gauge('ONLINE, REPORTED and ADMIN_DOWN caches.', 'cachegroup'),
   tm_cachegroup_caches_available: gauge('Caches available in CrStates.', 'cachegroup'),
   tm_cachegroup_caches_down: gauge('Unavailable REPORTED caches.', 'cachegroup'),
+  tm_down_cache: gauge(
+    `1 for each of the first ${MAX_NAMED_DOWN} unavailable REPORTED caches by name.`,
+    'cache',
+    'cachegroup',
+  ),
   tm_cachegroup_caches_path_lost: gauge(
     'Caches unreachable from here, but healthy from group `up_from`. Absent if none.',
     'cachegroup',
@@ -68,6 +75,15 @@ export const METRICS = {
   ),
   tm_cachegroup_traffic_limit_kbps: gauge(
     'Traffic at which the available caches in `tm_cachegroup_traffic_kbps` reach a bandwidth threshold, `maxBandwidth` or their link speed.',
+    'cachegroup',
+  ),
+  tm_cachegroup_service_duration_max_seconds: gauge(
+    'Time of the slowest service URL among the responding caches polled here.',
+    'cachegroup',
+  ),
+  tm_cachegroup_certificate_expiry_timestamp_seconds: gauge(
+    'First expiry among the caches polled here over HTTPS, with that cache.',
+    'cache',
     'cachegroup',
   ),
   tm_caches_flapping: gauge(
@@ -201,6 +217,10 @@ export const CACHE_METRICS = {
   tm_cache_bandwidth_kbps: cacheGauge('Outgoing traffic. Absent while polls fail.'),
   tm_cache_error_ratio: cacheGauge('Share of 5xx served to clients. Absent if unknown.'),
   tm_cache_poll_duration_seconds: cacheGauge('Duration of the last health poll.'),
+  tm_cache_service_duration_seconds: cacheGauge('Time of the service URL. Absent while polls fail.'),
+  tm_cache_certificate_expiry_timestamp_seconds: cacheGauge(
+    'Expiry of the last valid certificate. Absent without HTTPS.',
+  ),
 } as const satisfies Readonly<Record<string, DeclaredMetric>>;
 
 export type CacheMetricName = keyof typeof CACHE_METRICS;

@@ -350,6 +350,7 @@ describe('the declared metrics', () => {
   it('are those that are served, each with its type, and with its own labels only', async () => {
     const monitor = wholeMonitor();
     Object.defineProperty(monitor.caches[0], 'errorShare', { value: 0.5 });
+    Object.assign(monitor.caches[0]?.polls.health ?? {}, { serviceMs: 5, certificateEndMs: NOW_MS });
     const marksOf: MonitorState['marksOf'] = () => ({
       kept: new KeptVerdict({ pool: new Pool('cdn'), state: new MinimumState() }, DOWN),
       hold: { reason: 'errors', untilMs: NOW_MS, count: 1 },

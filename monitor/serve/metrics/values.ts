@@ -6,7 +6,7 @@ import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
-import type { PollerName } from '../../health/parsed-poll.ts';
+import { type PollerName, wholeMs } from '../../health/parsed-poll.ts';
 import type { GroupView } from '../../peers/groups-view.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import type { Histogram } from '../../poll/histogram.ts';
@@ -26,11 +26,13 @@ import {
   cachegroupLoads,
   cachegroupSums,
   countFailures,
+  highestByCachegroup,
 } from './aggregates.ts';
 import {
   type CacheMetricName,
   FLAPPING_CHANGES,
   MAX_NAMED_CACHES,
+  MAX_NAMED_DOWN,
   MAX_NAMED_SERVICES,
   type MetricName,
 } from './definitions.ts';
@@ -145,6 +147,16 @@ export function metricValues(monitor: MonitorState): MetricValues {
     (cache) => cache.monitored.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
     MAX_NAMED_CACHES,
   );
+  const down = countFailures(
+    monitor.caches,
+    (cache) => cache.monitored.status === 'REPORTED' && !monitor.isAvailable(cache),
+    MAX_NAMED_DOWN,
+  );
+  const slowest = highestByCachegroup(monitor.caches, serviceSeconds);
+  const firstToExpire = highestByCachegroup(
+    monitor.caches,
+    (cache) => -(expirySeconds(cache) ?? Number.POSITIVE_INFINITY),
+  );
   const links = cachegroupLoads(monitor.caches, monitor.isAvailable, byLinkSpeed);
   const limits = cachegroupLoads(monitor.caches, monitor.isAvailable, byLowestLimit);
   return {
@@ -166,6 +178,7 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_cachegroup_caches: perCachegroup(({ caches }) => caches),
     tm_cachegroup_caches_available: perCachegroup(({ available }) => available),
     tm_cachegroup_caches_down: perCachegroup(({ down }) => down),
+    tm_down_cache: down.named.flatMap((cache) => one(1, namesOf(cache))),
     tm_cachegroup_caches_path_lost: lostPaths.flatMap(({ cachegroup, upFrom, caches }) =>
       one(caches, { cachegroup, up_from: upFrom }),
     ),
@@ -184,10 +197,14 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_cachegroup_usable_capacity_kbps: loadValues(links, 'usableKbps'),
     tm_cachegroup_traffic_kbps: loadValues(limits, 'demandKbps'),
     tm_cachegroup_traffic_limit_kbps: loadValues(limits, 'usableKbps'),
-    tm_caches_flapping: one(flapping.count),
-    tm_flapping_cache_changes: flapping.named.flatMap((cache) =>
-      one(changesOf(cache), { cache: cache.monitored.name, cachegroup: cache.monitored.server.cachegroup }),
+    tm_cachegroup_service_duration_max_seconds: slowest.flatMap((cache) =>
+      one(serviceSeconds(cache) ?? 0, { cachegroup: cache.monitored.server.cachegroup }),
     ),
+    tm_cachegroup_certificate_expiry_timestamp_seconds: firstToExpire.flatMap((cache) =>
+      one(expirySeconds(cache) ?? 0, namesOf(cache)),
+    ),
+    tm_caches_flapping: one(flapping.count),
+    tm_flapping_cache_changes: flapping.named.flatMap((cache) => one(changesOf(cache), namesOf(cache))),
     ...protectionValues(monitor.caches, monitor.marksOf),
     tm_caches_unpolled: total(({ unknown }) => unknown),
     tm_caches_polled_here: total(({ direct }) => direct),
@@ -276,6 +293,19 @@ export function metricValues(monitor: MonitorState): MetricValues {
   };
 }
 
+const namesOf = ({ monitored }: CacheState) => ({
+  cache: monitored.name,
+  cachegroup: monitored.server.cachegroup,
+});
+
+const serviceSeconds = ({ polls: { health } }: CacheState): number | null =>
+  health.isAnswering && health.serviceMs !== undefined ? health.serviceMs / 1000 : null;
+
+const expirySeconds = ({ polls: { health } }: CacheState): number | null =>
+  health.certificateEndMs === undefined ? null : health.certificateEndMs / 1000;
+
+const measuredVitals = (cache: CacheState) => (cache.monitored.hasNoPayload ? null : currentVitals(cache));
+
 const loadValues = (loads: ReadonlyMap<string, CachegroupLoad>, part: keyof CachegroupLoad): MetricValue[] =>
   [...loads].map(([cachegroup, load]) => ({ labels: { cachegroup }, value: load[part] }));
 
@@ -326,11 +356,16 @@ type Reading = (cache: CacheState, isAvailable: Availability) => number | null;
 
 const readings: Readonly<Record<CacheMetricName, Reading>> = {
   tm_cache_available: (cache, isAvailable) => (isAvailable(cache) ? 1 : 0),
-  tm_cache_load_average: (cache) => currentVitals(cache)?.loadAverage ?? null,
-  tm_cache_bandwidth_kbps: (cache) => currentVitals(cache)?.kbpsOut ?? null,
+  tm_cache_load_average: (cache) => measuredVitals(cache)?.loadAverage ?? null,
+  tm_cache_bandwidth_kbps: (cache) => measuredVitals(cache)?.kbpsOut ?? null,
   tm_cache_error_ratio: ({ errorShare }) => errorShare && roundedShare(errorShare),
-  tm_cache_poll_duration_seconds: ({ polls: { health } }) =>
-    health.last === null ? null : health.last.durationMs / 1000,
+  tm_cache_poll_duration_seconds: ({
+    polls: {
+      health: { last, serviceMs },
+    },
+  }) => last && wholeMs(last.durationMs, last.error === null ? serviceMs : 0) / 1000,
+  tm_cache_service_duration_seconds: serviceSeconds,
+  tm_cache_certificate_expiry_timestamp_seconds: expirySeconds,
 };
 
 /** Yields the value of the metric for each cache that has one. */

@@ -20,6 +20,7 @@ import { type Cause, HEALTHY } from '../../health/cause.ts';
 import { explain } from '../../health/explain.ts';
 import type { PollerState } from '../../health/local-polls.ts';
 import { explained, shortError } from '../../health/parse-status-text.ts';
+import { wholeMs } from '../../health/parsed-poll.ts';
 import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { CdnHistory } from '../../history/cdn-history.ts';
@@ -303,11 +304,12 @@ export const peerVerdicts = (
     };
   });
 
-const pollerDetail = ({ last, spanMs, goodDurationMs, goodPolls }: PollerState) => ({
+const pollerDetail = ({ last, spanMs, goodDurationMs, serviceMs, goodPolls }: PollerState) => ({
   lastMs: last?.endMs ?? null,
   error: last?.error ?? null,
   spanMs: Math.round(spanMs),
-  goodDurationMs: Math.round(goodDurationMs),
+  goodDurationMs: Math.round(wholeMs(goodDurationMs, serviceMs)),
+  ...(serviceMs !== undefined && { serviceMs: Math.round(serviceMs) }),
   goodPolls,
 });
 

@@ -86,6 +86,8 @@ function readStatistic(
   if (isTextualStat(stat)) return notChecked('this statistic is not a number');
   if (isBandwidthStat(stat) && monitoredInterfaces.length === 0)
     return notChecked('the cache has no monitored interface');
+  if (stat === 'serviceTime' && !state.monitored.hasServiceUrl)
+    return notChecked('the profile has no service URL');
   if (substitute && isComputedStat(stat)) return readSubstitute(stat, substitute);
   if (!isPolledLocally(state)) return POLLED_ELSEWHERE;
   if (!isComputedStat(stat))
@@ -95,9 +97,9 @@ function readStatistic(
   if (!computedThresholds.some((one) => one.stat === stat))
     return notChecked('this monitor polls the cache for another group, so it would measure the distance');
   return fromVitals(state, (vitals) => {
-    const queryTimeMs = Math.trunc(state.polls.health.goodDurationMs);
+    const { goodDurationMs, serviceTimeMs } = state.polls.health;
     return (
-      checkedStat(stat, { vitals, queryTimeMs }) ??
+      checkedStat(stat, { vitals, queryTimeMs: Math.trunc(goodDurationMs), serviceTimeMs }) ??
       notChecked(isBandwidthStat(stat) ? 'the speed of an interface is unknown' : 'the payload lacks it')
     );
   });

@@ -50,10 +50,14 @@ export function drawLastPolls(detail: CacheDetail, nowMs: number) {
     const result = error === null ? `answered in ${interval(goodDurationMs)}` : (shortError ?? error);
     return `${result}, ${ago(lastMs, nowMs)}${spanMs === 0 ? '' : ` · every ${interval(spanMs)}`}`;
   };
+  const { serviceMs, error } = detail.health;
   return element(
     'dl',
     { class: 'facts' },
     pair('Health', text(detail.health)),
+    ...(serviceMs === undefined || error !== null
+      ? []
+      : [pair('Service URL', `answered in ${interval(serviceMs)}`)]),
     pair('Statistics', text(detail.stat)),
     // Logs and `/publish/CrStates` have this wording, and it includes the URL that failed.
     ...(detail.own?.reason ? [pair('Raw status', detail.own.reason)] : []),

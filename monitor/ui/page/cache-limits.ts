@@ -63,7 +63,7 @@ function closenessOf({ kind, name, comparator, limit, value }: Limit, kbps: numb
 function withUnit({ kind, name }: Limit, value: number) {
   const kbps = kind === 'maxBandwidth' ? 1 : RATES.get(name);
   if (kbps !== undefined) return `${value < 0 ? '-' : ''}${bitRate(Math.abs(value) * kbps)}`;
-  const unit = kind === 'errors' ? ' %' : name === 'queryTime' ? ' ms' : '';
+  const unit = kind === 'errors' ? ' %' : /^(query|service)Time$/.test(name) ? ' ms' : '';
   return `${Math.abs(value) < 0.01 ? Number(value.toPrecision(2)) : count(Number(value.toFixed(2)))}${unit}`;
 }
 

@@ -41,8 +41,12 @@ export function drawPolls({ polls, polledBy, pollerError }: CacheHistory, poller
     ...source,
     verdictBand(polls, label),
     element('p', { class: 'quiet' }, label),
-    figureOf('Load average', polls, 'loadAverage', (value) => decimal(value, 2)),
-    figureOf('Sending', polls, 'kbpsOut', bitRate),
+    ...(polls.some(({ loadAverage }) => loadAverage !== null)
+      ? [
+          figureOf('Load average', polls, 'loadAverage', (value) => decimal(value, 2)),
+          figureOf('Sending', polls, 'kbpsOut', bitRate),
+        ]
+      : []),
     figureOf('Poll time', polls, 'durationMs', interval),
   ];
 }

@@ -1,5 +1,5 @@
-import type { CacheName } from '../../../common/ids.ts';
-import { counted } from '../../../common/message-text.ts';
+import type { CacheName } from '../../common/ids.ts';
+import { counted } from '../../common/message-text.ts';
 
 /** Something that is wrong with one cache. */
 export interface CacheFinding {
@@ -21,8 +21,14 @@ export const kindOf = (reason: string): string => reason.replace(DETAILS, '');
  * first, with one cache as the example.
  *
  * @param what follows the names, such as `would be down`
+ * @param hint where to find the reasons that are left out
  */
-export function findingLines(findings: readonly CacheFinding[], what: string, showsAll: boolean): string[] {
+export function findingLines(
+  findings: readonly CacheFinding[],
+  what: string,
+  showsAll: boolean,
+  hint: string,
+): string[] {
   const sorted = findings.toSorted((a, b) => (a.cache < b.cache ? -1 : 1));
   const single = ({ cache, reason }: CacheFinding): string => `${cache} ${what}: ${reason}`;
   if (showsAll || sorted.length <= MAX_LINES) return sorted.map(single);
@@ -34,5 +40,5 @@ export function findingLines(findings: readonly CacheFinding[], what: string, sh
     return others.length === 0 ? single(first) : `${single(first)}; likewise ${names(others)}`;
   });
   const rest = groups.slice(MAX_LINES).flat();
-  return rest.length === 0 ? lines : [...lines, `${names(rest)} ${what} for other reasons; --all lists them`];
+  return rest.length === 0 ? lines : [...lines, `${names(rest)} ${what} for other reasons; ${hint}`];
 }

@@ -4,14 +4,18 @@ import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { until } from '../../common/testing/waiting.ts';
+import { trustContext } from '../../common/http/trust.ts';
+import { makeChain } from '../../common/testing/certificate-chain.ts';
+import type { FetchOutcome } from '../poll/exchange.ts';
 import { type Certificates, makeCertificates } from '../testing/certificates.ts';
 import { answered, connectTo, failed, fetchOver } from '../testing/fetching.ts';
 import { portOf } from '../testing/servers.ts';
-import { CacheAuthorities, contextWith } from './cache-authorities.ts';
+import { CacheTls, type TlsSettings } from './cache-tls.ts';
 import { readSettings } from './read-settings.ts';
 
 const FQDN = 'edge-1.cdn.test';
+
+const failureOf = (outcome: FetchOutcome) => (outcome.kind === 'failure' ? outcome.failure : assert.fail());
 
 function folderOf(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'authorities-'));
@@ -28,18 +32,11 @@ async function cacheWith(t: TestContext, { cert, key }: Certificates): Promise<s
   return `https://127.0.0.1:${portOf(server)}/`;
 }
 
-function authoritiesOf(t: TestContext) {
-  const lines: string[] = [];
-  const log = (message: string): unknown => lines.push(message);
-  const authorities = new CacheAuthorities({
-    error: (message) => log(`error: ${message}`),
-    warning: log,
-    info: log,
-    debug: log,
-  });
-  t.after(() => authorities.stop());
-  return { authorities, lines };
-}
+const NO_FILES: TlsSettings = {
+  cachePollingCaFile: null,
+  cachePollingCertFile: null,
+  cachePollingKeyFile: null,
+};
 
 describe('the authorities of caches', { concurrency: true }, () => {
   it('are read again when their file is replaced; the last good ones stay if it is broken', async (t) => {
@@ -48,33 +45,33 @@ describe('the authorities of caches', { concurrency: true }, () => {
     const folder = folderOf(t);
     const file = join(folder, 'ca.pem');
     writeFileSync(file, other.ca);
-    const { authorities, lines } = authoritiesOf(t);
-    await authorities.follow(file);
+    const [authorities, settings] = [new CacheTls(), { ...NO_FILES, cachePollingCaFile: file }];
+    assert.deepEqual([await authorities.load(settings), await authorities.load(settings)], [true, false]);
     const polled = connectTo(t, url, { secureContext: () => authorities.context });
     assert.equal(failed(await fetchOver(polled)).class, 'tls');
 
-    const before = authorities.context;
     // Several authorities, with a byte order mark and the line ends of Windows.
     writeFileSync(join(folder, 'new'), `\uFEFF${other.ca}${right.ca}`.replaceAll('\n', '\r\n'));
     renameSync(join(folder, 'new'), file);
-    await until('it is read', () => authorities.context !== before);
+    await authorities.load(settings);
     assert.equal(answered(await fetchOver(polled)).body, 'ok');
 
     writeFileSync(file, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
-    await until('it is refused', () => lines.some((line) => line.startsWith('error:')));
-    assert.match(lines.at(-1) ?? '', /ca\.pem cannot be used: .*; the last good ones stay in use/);
+    await assert.rejects(authorities.load(settings), /ca\.pem" cannot be used: /);
     const later = connectTo(t, url, { secureContext: () => authorities.context });
     assert.equal(answered(await fetchOver(later)).body, 'ok');
 
-    await authorities.follow(null);
-    assert.equal(authorities.context, undefined);
+    await authorities.load(NO_FILES);
+    assert.equal(authorities.context, trustContext());
   });
 
   it('are needed by polls only if the process does not trust them', async (t) => {
     const made = makeCertificates(t, FQDN);
     const url = await cacheWith(t, made);
-    assert.equal(failed(await fetchOver(connectTo(t, url))).class, 'tls');
-    const secureContext = contextWith(made.ca.toString());
+    const failure = failureOf(await fetchOver(connectTo(t, url)));
+    assert.deepEqual([failure.class, failure.untrusted], ['tls', 'server']);
+    assert.doesNotMatch(failure.text, /Node\.js/);
+    const secureContext = trustContext({ ca: made.ca });
     const polled = connectTo(t, url, { secureContext: () => secureContext });
     assert.equal(answered(await fetchOver(polled)).body, 'ok');
     const misnamed = connectTo(t, url, { fqdn: 'edge-2.cdn.test', secureContext: () => secureContext });
@@ -100,4 +97,26 @@ describe('the authorities of caches', { concurrency: true }, () => {
       });
     });
   }
+});
+
+it('a client certificate is sent, and only a usable one replaces it', async (t) => {
+  const chain = makeChain(t, `DNS:${FQDN}`);
+  const server = createServer({ ...chain.server, ca: chain.root, requestCert: true }, (_, response) =>
+    response.end('ok'),
+  );
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.after(() => server.close());
+  const [tls, file] = [new CacheTls(), join(folderOf(t), 'client.pem')];
+  const poll = () =>
+    fetchOver(connectTo(t, `https://127.0.0.1:${portOf(server)}/`, { secureContext: () => tls.context }));
+  const load = ({ cert, key }: { cert: string; key: string }) => {
+    writeFileSync(file, key + cert);
+    return tls.load({ ...NO_FILES, cachePollingCaFile: chain.rootFile, cachePollingCertFile: file });
+  };
+  await tls.load({ ...NO_FILES, cachePollingCaFile: chain.rootFile });
+  assert.equal(failureOf(await poll()).untrusted, 'client');
+  await load(chain.client({ subject: '/CN=tm' }));
+  await assert.rejects(load(chain.client({ days: -1 })), /"cache_polling_cert_file": .* is valid only from/);
+  await assert.rejects(load({ ...chain.client(), key: chain.server.key }), /does not match the certificate/);
+  assert.equal(answered(await poll()).body, 'ok');
 });
