@@ -275,3 +275,68 @@ tests:
         exp_alerts:
           - *flapping
       - { eval_time: 18m, alertname: TrafficMonitorCacheFlapping, exp_alerts: [] }
+
+  - name: one cache dies and returns, another is not named, and one monitor alone sees a third down
+    interval: 1m
+    input_series:
+      - series: tm_gate_open{cdn="cdn1", instance="tm-1"}
+        values: "1x20"
+      - series: tm_down_cache{cdn="cdn1", instance="tm-1", cachegroup="oslo", cache="edge-1"}
+        values: "_ _ 1x9 stale"
+      - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="oslo"}
+        values: "0 0 1x9 0x8"
+      - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "0 0 1x9 0x8"
+      - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="rome"}
+        values: "1x20"
+      - series: tm_gate_open{cdn="cdn1", instance="tm-2"}
+        values: "1x20"
+      - series: tm_down_cache{cdn="cdn1", instance="tm-2", cachegroup="oslo", cache="edge-1"}
+        values: "_ _ 1x9 stale"
+      - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-2", cachegroup="oslo"}
+        values: "0 0 1x9 0x8"
+      - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+        values: "0 0 1x9 0x8"
+      - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-2", cachegroup="rome"}
+        values: "0x20"
+      - series: tm_down_cache{cdn="cdn1", instance="tm-1", cachegroup="rome", cache="edge-9"}
+        values: "1x20"
+      # It is starting, and must not hide the alert.
+      - series: tm_gate_open{cdn="cdn1", instance="tm-3"}
+        values: "0x20"
+    alert_rule_test:
+      - { eval_time: 6m, alertname: TrafficMonitorCacheDown, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: TrafficMonitorCacheDown
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, cachegroup: oslo, cache: edge-1 }
+            exp_annotations:
+              summary: Cache edge-1 in cachegroup oslo is down.
+              description: It is in service, but no monitor of CDN cdn1 has seen it available for five minutes.
+              runbook: docs/runbooks/TrafficMonitorCacheDown.md
+              web_ui: "#caches?cachegroup=oslo&state=down"
+          - exp_labels: { severity: warning, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: A cache in cachegroup paris is down.
+              description: It is in service, but no monitor of CDN cdn1 has seen it available for five minutes.
+              runbook: docs/runbooks/TrafficMonitorCacheDown.md
+              web_ui: "#caches?cachegroup=paris&state=down"
+      - { eval_time: 13m, alertname: TrafficMonitorCacheDown, exp_alerts: [] }
+
+  - name: a certificate comes within 14 days of its end, and is renewed
+    interval: 1m
+    input_series:
+      - series: tm_cachegroup_certificate_expiry_timestamp_seconds{cdn="cdn1", instance="tm-1", cachegroup="oslo", cache="edge-1"}
+        values: "1209900x20 7776000x20"
+    alert_rule_test:
+      - { eval_time: 14m, alertname: TrafficMonitorCacheCertificateExpiring, exp_alerts: [] }
+      - eval_time: 18m
+        alertname: TrafficMonitorCacheCertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, cachegroup: oslo, cache: edge-1 }
+            exp_annotations:
+              summary: The certificate of cache edge-1 expires within 14 days.
+              description: It is the first to expire in cachegroup oslo of CDN cdn1.
+              runbook: docs/runbooks/TrafficMonitorCacheCertificateExpiring.md
+              web_ui: "#caches?cache=edge-1"
+      - { eval_time: 28m, alertname: TrafficMonitorCacheCertificateExpiring, exp_alerts: [] }

@@ -113,7 +113,30 @@ tests:
             exp_annotations:
               summary: Routers have stopped polling the monitors of CDN cdn1.
               description: >-
-                Monitors are ready, but for five minutes no router has requested CrStates. Routers use the last answer,
+                Monitors are ready, but for five minutes no router has requested verdicts. Routers use the last answer,
+                and still send clients to caches that fail now.
+              runbook: docs/runbooks/TrafficMonitorsNotAsked.md
+      - { eval_time: 75m, alertname: TrafficMonitorsNotAsked, exp_alerts: [] }
+
+  - name: DNS servers stop asking, and resume
+    interval: 1m
+    input_series:
+      - series: tm_ready{cdn="cdn1", instance="tm-1"}
+        values: "1x90"
+      - series: tm_requests_total{cdn="cdn1", instance="tm-1", route="/api/cache-health", code="200"}
+        values: "0+120x20 2400x70"
+      - series: tm_requests_total{cdn="cdn1", instance="tm-1", route="/api/cache-health?", code="503"}
+        values: "0+120x30 3600x29 3720+120x29"
+    alert_rule_test:
+      - { eval_time: 30m, alertname: TrafficMonitorsNotAsked, exp_alerts: [] }
+      - eval_time: 50m
+        alertname: TrafficMonitorsNotAsked
+        exp_alerts:
+          - exp_labels: { severity: critical, cdn: cdn1 }
+            exp_annotations:
+              summary: Routers have stopped polling the monitors of CDN cdn1.
+              description: >-
+                Monitors are ready, but for five minutes no router has requested verdicts. Routers use the last answer,
                 and still send clients to caches that fail now.
               runbook: docs/runbooks/TrafficMonitorsNotAsked.md
       - { eval_time: 75m, alertname: TrafficMonitorsNotAsked, exp_alerts: [] }

@@ -63,6 +63,41 @@ groups:
           runbook: docs/runbooks/TrafficMonitorManyCachesDown.md
           web_ui: "#caches?state=down"
 
+      # One alert for each cache that all monitors name. A cachegroup whose caches they do not name gets one without a
+      # name: monitors name only the first 50, and older versions none.
+      - alert: TrafficMonitorCacheDown
+        expr: |
+          count by (namespace, cdn, cachegroup, cache) (
+            tm_down_cache and on (namespace, instance) tm_gate_open == 1
+          ) >= on (namespace, cdn) group_left count by (namespace, cdn) (tm_gate_open == 1)
+          or on (namespace, cdn, cachegroup) min by (namespace, cdn, cachegroup) (
+            tm_cachegroup_caches_down and on (namespace, instance) tm_gate_open == 1
+          ) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ with $labels.cache }}Cache {{ . }}{{ else }}A cache{{ end }} in cachegroup {{ $labels.cachegroup }} is down.
+          description: It is in service, but no monitor of CDN {{ $labels.cdn }} has seen it available for five minutes.
+          runbook: docs/runbooks/TrafficMonitorCacheDown.md
+          web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=down"
+
+      # Looks back, because a cache may have another certificate for each IP family, and polls alternate.
+      - alert: TrafficMonitorCacheCertificateExpiring
+        expr: |
+          min by (namespace, cdn, cachegroup, cache) (
+            min_over_time(tm_cachegroup_certificate_expiry_timestamp_seconds[5m])
+          ) - time() < 14 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of cache {{ $labels.cache }} expires within 14 days.
+          description: It is the first to expire in cachegroup {{ $labels.cachegroup }} of CDN {{ $labels.cdn }}.
+          runbook: docs/runbooks/TrafficMonitorCacheCertificateExpiring.md
+          web_ui: "#caches?cache={{ $labels.cache | urlquery }}"
+
       # The worst value of all monitors, because one that has restarted has lost its history. Looks back five minutes,
       # so that the alert does not flap with the cache.
       - alert: TrafficMonitorCacheFlapping

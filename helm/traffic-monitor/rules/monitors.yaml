@@ -21,11 +21,12 @@ groups:
           runbook: docs/runbooks/TrafficMonitorsDown.md
 
       # A router asks every 2 s: 43,200 times a day. Fewer than 3,600 requests in a day do not come from routers.
+      # DNS servers that ask /api/cache-health count as routers, with a query too.
       # Routers may use a site that this Prometheus does not scrape: then TrafficMonitorSiteNotAsked fires instead.
       - alert: TrafficMonitorsNotAsked
         expr: |
-          sum by (namespace, cdn) (rate(tm_requests_total{route="/publish/CrStates"}[5m])) < 0.1
-            and sum by (namespace, cdn) (increase(tm_requests_total{route="/publish/CrStates"}[1d])) > 3600
+          sum by (namespace, cdn) (rate(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[5m])) < 0.1
+            and sum by (namespace, cdn) (increase(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[1d])) > 3600
             and max by (namespace, cdn) (tm_ready) == 1
             unless on (namespace, cdn) (
               tm_site_silent unless on (namespace, cdn, other_site)
@@ -37,7 +38,7 @@ groups:
         annotations:
           summary: Routers have stopped polling the monitors of CDN {{ $labels.cdn }}.
           description: >-
-            Monitors are ready, but for five minutes no router has requested CrStates. Routers use the last answer, and
+            Monitors are ready, but for five minutes no router has requested verdicts. Routers use the last answer, and
             still send clients to caches that fail now.
           runbook: docs/runbooks/TrafficMonitorsNotAsked.md
 

@@ -71,8 +71,8 @@ groups:
             tm_site_silent unless on (namespace, cdn, other_site)
               label_replace(tm_site_listed, "other_site", "$1", "site", "(.*)")
           ) and on (namespace, cdn) (
-            sum by (namespace, cdn) (rate(tm_requests_total{route="/publish/CrStates"}[5m])) < 0.1
-              and sum by (namespace, cdn) (increase(tm_requests_total{route="/publish/CrStates"}[1d])) > 3600
+            sum by (namespace, cdn) (rate(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[5m])) < 0.1
+              and sum by (namespace, cdn) (increase(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[1d])) > 3600
               and max by (namespace, cdn) (tm_ready) == 1
           )
         for: 5m
