@@ -84,6 +84,11 @@ const selections = {
     documents: ['docs/machine.md'],
     programs: /^dpkg /,
   },
+  'e2e/packages/production.itest.ts': {
+    form: 'block',
+    documents: ['docs/cdn-production.md'],
+    programs: /^/,
+  },
   'e2e/cluster/faults.itest.ts': {
     form: 'inline',
     documents: null,
