@@ -122,7 +122,7 @@ describe('the example for production', { skip: whyNoMachine() ?? missingPrograms
 
   test('stops answering on a monitor that is alone', async () => {
     await server.systemctl('stop', unitOf(2), unitOf(3));
-    await untilAnswer('/api/cache-health/edge-3', /peers/, [1]);
+    await untilAnswer('/api/cache-health/edge-3', /^Service Unavailable/, [1]);
   });
 });
 

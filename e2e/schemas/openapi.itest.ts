@@ -34,7 +34,7 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^Observations.summaries\[\].observation.sinceAgeMs$/,
   /^(DeliveryServiceState.disabledLocations\[|DsStatValue.value\[|ObservationsRequest)/,
   // IPv6, several interfaces, and other caches than Traffic Server.
-  /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.(url|host))$|\.interfaceLimitKbps/,
+  /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.host)$|\.interfaceLimitKbps/,
   // These monitors use Traffic Ops.
   /^Overview.(cdnFile$|differingFiles\[)|^SnapshotState.(files|endpoints)/,
   // No snapshot changes the polls.
@@ -80,7 +80,12 @@ async function startMonitors(t: TestContext) {
       profile: {
         connectionTimeoutMs: 30_000,
         thresholds: { loadavg: '25.0' },
-        parameters: PROTECTION,
+        parameters: {
+          ...PROTECTION,
+          'health.service.url': 'http://${hostname}/_astats?application=system',
+          'health.service.status': '200',
+          'health.service.body': 'proc.loadavg',
+        },
       },
     },
     state: { kbps: 19_000_000 },

@@ -183,7 +183,7 @@ tests:
             exp_annotations:
               summary: Routers have stopped polling the monitors of CDN cdn2.
               description: >-
-                Monitors are ready, but for five minutes no router has requested CrStates. Routers use the last answer,
+                Monitors are ready, but for five minutes no router has requested verdicts. Routers use the last answer,
                 and still send clients to caches that fail now.
               runbook: docs/runbooks/TrafficMonitorsNotAsked.md
       - { eval_time: 26m, alertname: TrafficMonitorSiteNotAsked, exp_alerts: [] }
