@@ -148,10 +148,14 @@ test('the map of a small CDN', { skip }, async (t) => {
 
   await t.test('lists the cachegroups until the map loads', async () => {
     const { page } = await openPage(browser, url, desktop);
+    // The page must try again although the coordinates stay the same.
+    await page.route('**/api/places', async (route) =>
+      route.fulfill({ json: await (await route.fetch()).json(), headers: { etag: '"unchanged"' } }),
+    );
     await page.route('**/map/d3-geo.js', (route) => route.abort());
     await page.keyboard.press('m');
     await shows(page, '#map-unplaced', /did not load.*nairobi.*denver/);
-    await page.unrouteAll();
+    await page.unroute('**/map/d3-geo.js');
     await page.locator(onMap.ready).first().waitFor();
     await page.close();
   });
