@@ -8,7 +8,12 @@ import { cacheServer, profile, settings, snapshotOf, statesOf } from '../testing
 import { httpServer } from '../testing/servers.ts';
 import { at, edge1, pollingOf } from './testing/polling.ts';
 
-const statsOverHttp = profile({ pollingFormat: 'stats_over_http', connectionTimeoutMs: 60_000 });
+const statsOverHttp = profile({
+  pollingFormat: 'stats_over_http',
+  // Without `application=`, health polls and stat polls have one URL, so the order of the polls does not matter.
+  pollingUrl: 'http://${hostname}/_stats',
+  connectionTimeoutMs: 60_000,
+});
 
 /** A cache whose statistics grow with each request. `gzip` says which requests asked for it. */
 async function growingCache(t: TestContext, stepBytes = 60_000) {
