@@ -15,6 +15,7 @@ import { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
 import { sampleTrial } from './fleet/snapshot-sync/trial-polls.ts';
 import { CacheStates } from './health/cache-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
+import { findingsOf } from './health/findings.ts';
 import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import { CauseRecorder } from './history/recording/cause-recorder.ts';
@@ -92,6 +93,7 @@ export class Monitoring implements MonitorParts {
       (state, timeMs) => this.combined.localChanged(state, timeMs),
       () => this.#gate.update(),
       () => this.peering.waitingReason() === null && (this.distributed?.hasAskedGroups ?? true),
+      (cache) => this.peering.states.opinions(cache).some(({ cause }) => findingsOf(cause).needs === 'rates'),
     );
     this.snapshots = this.#newSync(fetchSnapshot);
     this.peering = newPeering(context, this);

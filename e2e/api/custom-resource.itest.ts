@@ -76,6 +76,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
         httpTimeoutMs: 5000,
         groupFailoverMs: 0,
         secondOpinionMs: 0,
+        uplink: 'fra-1',
         statsdAddress: '[2001:db8::1]:8125',
         alertmanagerUrl: 'https://alerts.example.net/cdn',
         logFormat: 'json',

@@ -12,7 +12,7 @@ it('if a group loses most of its caches at the same time, the others report them
   const cdn = await SimulatedCdn.start({
     world: {
       edges: 45,
-      // Two of them die. Over two thirds would look like a broken uplink.
+      // Two of them die.
       cachegroups: 3,
       intervals: { health: 1000, peers: peersMs, trafficOps: 5000 },
       // Long enough that simulated caches never time out on a busy host.

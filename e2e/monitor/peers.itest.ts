@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { type CacheName, monitorName } from '../../common/ids.ts';
 import { sleep, until } from '../../common/testing/waiting.ts';
 import { PeerConnection } from '../../monitor/fleet/peering/peer-poller.ts';
-import type { FetchOutcome } from '../../monitor/poll/exchange.ts';
+import type { FetchOutcome } from '../../monitor/poll/fetch-outcome.ts';
 import { type MonitorChild, MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { freePort } from '../../monitor/testing/servers.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';

@@ -45,8 +45,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   // Holds, relapses of a minimum, and outliers.
   /^(CacheDetail.hold|CacheRow.heldFor|Stay\.)|\.(stays|typicalErrorShare)/,
   // More peers or groups, other paths to the caches, or an expired certificate.
-  /\.(quorumProblem|peerReason|upFrom|handovers\[|unreachableCachegroups\[|cachegroupsWithoutBackup\[)/,
-  /\.(failingAgeMs|certificate.problem)$/,
+  /\.(quorumProblem|uplinkProblem|peerReason|upFrom|handovers\[|unreachableCachegroups\[|cachegroupsWithoutBackup\[)/,
+  /\.(failingAgeMs|certificate.problem)$|\.uplink.sharedWith/,
   // Findings of such faults, and of full or trickling caches.
   /\.findings\.(overloadedOn|needs|hold.errors|isTooSlow|isOnlySlow|isDenied|isLastState)/,
   // Causes of those faults, and of a peer that sends garbage.
@@ -96,7 +96,8 @@ async function startMonitors(t: TestContext) {
   const common = { stat_polling: true, http_timeout_ms: 10_000, alertmanager_url: 'http://127.0.0.1:9' };
   const fleet = new SiteFleet(t, cdn);
   const sites = cdn.world.cachegroups.map(({ cachegroup }) => cachegroup);
-  for (const site of sites) await fleet.add(site, { main: [site] }, { ...common, site_failover_ms: 0 });
+  for (const site of sites)
+    await fleet.add(site, { main: [site] }, { ...common, site_failover_ms: 0, uplink: site });
   const [near = assert.fail(), far = assert.fail()] = fleet.monitors;
   for (const file of ['index.html', 'script.js', 'style.css'])
     writeFileSync(join(near.folder.path, file), '');

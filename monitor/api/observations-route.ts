@@ -58,6 +58,9 @@ export const reportRequest = named(
     {
       group: string('The group of the monitor that asks.'),
       monitor: string('The monitor that asks. It is not sent its own observations.'),
+      key: string(
+        'A random text whose hash is in its reports. It shows that the request is from that monitor.',
+      ),
       isWhole: boolean('False to get only changes.'),
       cursor: integer('The `cursor` of the previous response, or 0. Changes since then are included.'),
       relay: list(
@@ -229,6 +232,16 @@ export const observations = object(
       ),
       'The verdicts of `/publish/CrStates?raw`. Only with `ownRevision` and the same layout, and while that route answers.',
     ),
+    // These three are absent up to version 0.4.0.
+    beyondAgeMs: natural("The last answer from beyond the sender's uplink. Only for a group that shares it."),
+    keyHash: string("The hash of the `key` in the sender's requests. Only in whole reports."),
+    uplink: about(
+      object(
+        {},
+        { name: string('Its key `uplink`.'), sharedWith: list(string(), 'The groups that share it.') },
+      ),
+      "The sender's uplink. Only in whole reports.",
+    ),
     reached: list(string(), 'The groups of `relay` that respond to the sender itself.'),
     unreached: list(
       nullable(list(string())),
@@ -255,7 +268,7 @@ export const observations = object(
     ),
     askedBy: list(
       tuple([{ site: string() }, { ageMs: natural() }]),
-      'Only within a site: the last request of each other site.',
+      'Within a site, the last request of each other site. Within a group, also of each group that does not respond.',
     ),
   },
 );

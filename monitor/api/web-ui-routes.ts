@@ -68,6 +68,9 @@ const overview = object({
       'Why routers get no states, or null. The monitor lacks its quorum, or knows too little of the CDN.',
     ),
   ),
+  uplinkProblem: nullable(
+    string('Why silent cachegroups keep their last states, or null. Routers may still get these states.'),
+  ),
   statPolling: boolean(),
   healthIntervalMs: number(),
   snapshot: nullable(

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { trustContext } from '../../common/http/trust.ts';
 import { makeChain } from '../../common/testing/certificate-chain.ts';
-import type { FetchOutcome } from '../poll/exchange.ts';
+import type { FetchOutcome } from '../poll/fetch-outcome.ts';
 import { type Certificates, makeCertificates } from '../testing/certificates.ts';
 import { answered, connectTo, failed, fetchOver } from '../testing/fetching.ts';
 import { portOf } from '../testing/servers.ts';

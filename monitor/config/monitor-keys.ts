@@ -293,4 +293,9 @@ export const MONITOR_KEYS = {
   traffic_ops_min_retry_interval_ms: milliseconds(100, {
     meaning: 'First pause between logins; doubles with each failure. With 0, every pause is 30 s.',
   }),
+  uplink: optionalString({
+    meaning:
+      "A name for this monitor's [uplink](../concepts/distributed-mode.md#groups-that-share-an-uplink), such as its data centre. Groups with the same name share one, and groups with different names do not. If either has none, they share one if requests between them take less than 10 ms.",
+    isNew: true,
+  }),
 };

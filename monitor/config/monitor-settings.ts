@@ -147,6 +147,8 @@ export const settingsOf = (values: MonitorValues) => ({
   trafficOpsMaxBytes: values.traffic_ops_max_bytes,
   trafficOpsMinRetryIntervalMs: values.traffic_ops_min_retry_interval_ms,
   trafficOpsMaxRetryIntervalMs: values.traffic_ops_max_retry_interval_ms,
+  /** The name of this monitor's uplink, or null if round trips have to show who shares it. */
+  uplink: values.uplink,
   /** Limits a cache's response, both compressed and uncompressed. */
   maxBodyBytes: values.max_body_bytes,
   /** The time for which requests are still served after SIGTERM. */

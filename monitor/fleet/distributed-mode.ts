@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
@@ -7,7 +8,6 @@ import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
 import type { PollReview } from '../pipeline/poll-review.ts';
-import type { MemberReport } from './assignment/member-lease.ts';
 import type { Assignment } from './assignment/offers.ts';
 import { AssignmentSources } from './assignment/sources.ts';
 import { OlderMonitors } from './compat/older-monitors.ts';
@@ -15,8 +15,8 @@ import { OpinionClient } from './compat/opinion-client.ts';
 import type { DistributedOptions, MonitorContext, MonitorParts } from './context.ts';
 import { newExchanges } from './exchanges.ts';
 import { groupsView } from './groups-view.ts';
+import { MemberReporter } from './member-reporter.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
-import { PollProgress } from './ownership/handover.ts';
 import { outcomeOf } from './ownership/member-liveness.ts';
 import { overdueWarning, takeoverWarnings } from './ownership/ownership-warnings.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
@@ -27,12 +27,12 @@ import { reachMatrix } from './reach-matrix.ts';
 import type { SiteSplit } from './reports/other-sites.ts';
 import { ReportExchange } from './reports/report-exchange.ts';
 import type { Report, ReportRequest } from './reports/report-format.ts';
+import type { Sender } from './reports/senders.ts';
 import { Sites } from './sites/sites.ts';
 import type { StatisticsExchange } from './statistics/statistics-exchange.ts';
 import type { RemoteDetails } from './values/remote-details.ts';
 import type { ValuesExchange } from './values/values-exchange.ts';
 import { VerdictLoop } from './verdict-loop.ts';
-import { cacheReach } from './verdicts/cache-reach.ts';
 import type { Verdicts } from './verdicts/knowledge.ts';
 import { StateMachine } from './verdicts/state-machine.ts';
 import { TICK_MS } from './verdicts/timing.ts';
@@ -59,7 +59,6 @@ export class DistributedMode implements GroupNews {
   readonly #log: Log;
   readonly #sites: Sites | null;
   readonly #older: OlderMonitors;
-  readonly #progress = new PollProgress();
   #timers: readonly NodeJS.Timeout[] = [];
   #assignment: Assignment | null = null;
 
@@ -79,6 +78,7 @@ export class DistributedMode implements GroupNews {
     this.verdicts = verdicts;
     this.review = isDeveloperMonitor ? null : verdicts;
     this.reports = new ReportExchange({
+      key: randomBytes(12).toString('base64url'),
       verdicts,
       older,
       states,
@@ -126,6 +126,8 @@ export class DistributedMode implements GroupNews {
     const { document } = assignment;
     this.#assignment = assignment;
     this.verdicts.run({ kind: 'config', config, polling });
+    this.reports.senders.apply(otherGroups);
+    this.#older.configure();
     if (sites !== null) this.#sites?.apply(sites);
     this.peering.apply(
       otherGroups,
@@ -227,8 +229,8 @@ export class DistributedMode implements GroupNews {
     return this.known.network.cutOffReason(monotonicNow());
   }
 
-  get blindReason(): string | null {
-    return this.known.blindness.reason;
+  get blindness(): Verdicts['known']['blindness'] {
+    return this.known.blindness;
   }
 
   /** A monitor that is cut off cannot take over the caches of others. */
@@ -237,8 +239,8 @@ export class DistributedMode implements GroupNews {
   }
 
   /** Answers a request to `/api/observations`. Returns null until there is a plan. */
-  report(request: ReportRequest): Report | null {
-    return this.reports.answer(request);
+  report(request: ReportRequest, sender?: Sender): Report | null {
+    return this.reports.answer(request, sender);
   }
 
   /** Returns true if no monitor can confirm the verdict on a cache now. */
@@ -306,8 +308,8 @@ export class DistributedMode implements GroupNews {
     });
     return new VerdictLoop(machine, () => {
       const { states, combined, polling, extraPolls } = this.#parts;
-      const [groups, older] = [this.peering, this.#older];
-      return { ...this.#context, states, combined, polling, extraPolls, groups, older };
+      const [groups, older, log] = [this.peering, this.#older, this.#log];
+      return { ...this.#context, states, combined, polling, extraPolls, groups, older, log };
     });
   }
 
@@ -331,6 +333,7 @@ export class DistributedMode implements GroupNews {
 
   #newSources(): AssignmentSources {
     const { settings, onError } = this.#context;
+    const reporter = new MemberReporter(this, this.#parts.states, this.#sites);
     return new AssignmentSources({
       ...this.#context,
       log: this.#log,
@@ -341,7 +344,7 @@ export class DistributedMode implements GroupNews {
         this.#options.onPlanChange();
         this.sources.reportNow();
       },
-      report: () => this.#memberReport(),
+      report: () => reporter.report(this.#assignment?.document.revision, this.#options.ownReport),
     });
   }
 
@@ -355,25 +358,6 @@ export class DistributedMode implements GroupNews {
   #ownershipChanged(): void {
     this.values.pollSoon();
     this.#options.onOwnershipChange();
-  }
-
-  /** Returns the report for the operator, or null if there is no assignment document yet. */
-  #memberReport(): MemberReport | null {
-    const document = this.sources.current?.document;
-    if (document === undefined) return null;
-    const appliedRevision = this.#assignment?.document.revision;
-    const { states } = this.#parts;
-    const own = this.#options.ownReport();
-    return {
-      cdn: document.cdn,
-      group: document.group,
-      appliedRevision: appliedRevision ?? 0,
-      ...this.#progress.update(document, appliedRevision === document.revision ? states.polledLocally : null),
-      unreachable: this.known.unreachableCachegroups(),
-      ...(this.#sites && { site: this.#sites.status(Date.now()) }),
-      ...own,
-      reach: { ...own.reach, caches: cacheReach(this.known) },
-    };
   }
 
   #tick(): void {

@@ -16,7 +16,7 @@ import { parseResult, responseOf, toParsedPoll } from '../pipeline/parse-poll.ts
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
-import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/exchange.ts';
+import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/fetch-outcome.ts';
 import type { GzipGuard } from '../poll/gzip-guard.ts';
 import type { PathTime } from '../poll/path-time.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
@@ -303,4 +303,5 @@ const extraPollResult = ({ evaluation, result, endMs }: Finished): ExtraPollResu
   evaluation,
   response: responseOf(result),
   durationMs: result.durationMs,
+  handshakeMs: result.outcome.handshakeMs,
 });

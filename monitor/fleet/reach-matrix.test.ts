@@ -95,10 +95,9 @@ describe('the reach between groups', () => {
 
   it('names only sites outside a site, even if a group has the name of one', () => {
     const { verdicts, reports } = verdictsOf('emea');
-    const { network, self } = verdicts.known;
+    const { self } = verdicts.known;
     const siteOf = (own: string, localGroups: string[], others: string[]) =>
       new OtherSites({
-        network,
         config: {
           ...NO_CONFIG,
           sites: {
@@ -113,7 +112,6 @@ describe('the reach between groups', () => {
       { ...report, unreached: [['paris', 'tokyo'], ['paris (site)'], [''], null] },
       readReportRequest('{"site":{"split":"","cursorOf":""}}'),
       self,
-      0,
     );
     assert.deepEqual(sent.unreached, [['tokyo'], ['paris'], ['london'], null]);
     const received = siteOf('tokyo', ['paris'], ['london', 'paris (site)']).receive(

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { Log } from '../../common/log.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { CacheStates } from '../health/cache-states.ts';
@@ -22,6 +23,7 @@ export interface Actors {
   readonly extraPolls: Pick<ExtraPolls, 'send'>;
   readonly groups: Pick<GroupPeering, 'pollEarly'>;
   readonly older: Pick<OlderMonitors, 'requestOpinions'>;
+  readonly log: Pick<Log, 'warning' | 'info'>;
   readonly notifyPeers: () => void;
   readonly onFault: (error: unknown) => void;
 }
@@ -112,6 +114,8 @@ export class VerdictLoop implements Verdicts, PollReview {
         return groups.pollEarly(effect.groups);
       case 'notify':
         return notifyPeers();
+      case 'log':
+        return actors.log[effect.level](effect.text);
       default:
         return effect satisfies never;
     }

@@ -1,4 +1,5 @@
 /** What changes the state of a cache, apart from its polls. */
+import type { CacheName } from '../../common/ids.ts';
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from './cache-state.ts';
 import type { AvailabilityEvent } from './events.ts';
@@ -14,6 +15,8 @@ export interface PollingRules {
   readonly isShared: boolean;
   /** Returns false until all other monitors have had the chance to pass on their holds. */
   readonly hasAskedPeers: () => boolean;
+  /** Returns true if a peer reports that a cache is over a limit on its bandwidth. */
+  readonly isFullOnPeer: (cache: CacheName) => boolean;
 }
 
 /** The verdict from the polls of all monitors. Times are in ms since the epoch. */

@@ -59,14 +59,16 @@ export class CacheStates {
    * @param onVerdict called when `record` or `receive` changes a verdict, but not when `apply` does
    * @param onProgress called when a poll or a report leaves the readiness gate less to wait for
    * @param hasAskedPeers see `PollingRules`
+   * @param isFullOnPeer see `PollingRules`
    */
   constructor(
     onEvent: (event: AvailabilityEvent) => void,
     onVerdict: (state: CacheState, timeMs: number) => void,
     onProgress: () => void = () => {},
     hasAskedPeers: () => boolean = () => true,
+    isFullOnPeer: (cache: CacheName) => boolean = () => false,
   ) {
-    this.#rules = { protocol: 'both', gatedBy: 'health', isShared: false, hasAskedPeers };
+    this.#rules = { protocol: 'both', gatedBy: 'health', isShared: false, hasAskedPeers, isFullOnPeer };
     this.#onEvent = onEvent;
     this.#onVerdict = onVerdict;
     this.#onProgress = onProgress;

@@ -31,7 +31,12 @@ export interface ParsedPoll {
   readonly serviceTimeMs?: number | undefined;
   /** The end of the certificate, in ms since the epoch, if a URL is https. */
   readonly certificateEndMs?: number | undefined;
+  /** The time until a new connection was accepted or refused. */
+  readonly handshakeMs?: number | undefined;
 }
 
 /** Returns the time until both URLs of a poll had answered. This is the duration that people see. */
 export const wholeMs = (durationMs: number, serviceMs = 0): number => Math.max(durationMs, serviceMs);
+
+/** Returns the start of a poll on the monotonic clock. */
+export const startMs = ({ monotonicMs, durationMs }: ParsedPoll): number => monotonicMs - durationMs;

@@ -19,8 +19,9 @@ import { type ErrorShares, type Hold, type HoldReason, isActive, nextHold, reaso
 import { LocalPolls, lastEvaluation } from './local-polls.ts';
 import { isPolledOver, type MonitoredCache } from './monitored-cache.ts';
 import { despiteOverload } from './overload.ts';
-import type { ParsedPoll, PollerName } from './parsed-poll.ts';
+import { type ParsedPoll, type PollerName, startMs } from './parsed-poll.ts';
 import { defersToHealthPolls, withHealthVitals } from './poller-precedence.ts';
+import { mayMissOverload } from './rough-rates.ts';
 import { fasterTimes, timesOf } from './thresholds.ts';
 import {
   checkPoll,
@@ -279,8 +280,10 @@ export class TrackedCache implements CacheState {
     return (this.#hasFailed[family] ? this.decided : this.firstHand) ?? this.verdict;
   }
 
-  /** Makes this monitor's polls decide, unless that would cut `health.fall` or another monitor's hold short. */
-  #endWait({ hasAskedPeers, protocol }: PollingRules, judgedNext?: Family): void {
+  /** Makes this monitor's polls decide, unless that would cut `health.fall` or another monitor's hold or overload short. */
+  #endWait(rules: PollingRules, judgedNext?: Family): void {
+    const { hasAskedPeers, protocol } = rules;
+    if (mayMissOverload(this, rules)) return;
     // A family that passed before the hold was adopted stays up until its next poll.
     const evadesHold = (family: Family): boolean =>
       family !== judgedNext &&
@@ -393,6 +396,3 @@ export class TrackedCache implements CacheState {
     this.verdict = keptVerdict(this.verdict, verdict);
   }
 }
-
-/** Returns the start of a poll on the monotonic clock. */
-const startMs = ({ monotonicMs, durationMs }: ParsedPoll): number => monotonicMs - durationMs;

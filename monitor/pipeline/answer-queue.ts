@@ -4,7 +4,7 @@ import type { ParseOutcome } from '../parse/sample.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import { type BodyBudget, cacheBodies } from '../poll/body-budget.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
-import { evictedOutcome } from '../poll/exchange.ts';
+import { evictedOutcome } from '../poll/fetch-outcome.ts';
 
 /** Larger answers wait in a separate queue, so that they do not delay the usual ones. */
 const HUGE_BYTES = 2 ** 20;

@@ -5,7 +5,7 @@ import { until } from '../../common/testing/waiting.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import { CachePoller, type PollResult } from '../poll/cache-poller.ts';
-import type { FetchOutcome } from '../poll/exchange.ts';
+import type { FetchOutcome } from '../poll/fetch-outcome.ts';
 import { httpServer } from '../testing/servers.ts';
 import { parsePoll } from './parse-poll.ts';
 
@@ -68,6 +68,7 @@ describe('the result of a finished poll', () => {
       serviceMs: undefined,
       serviceTimeMs: undefined,
       certificateEndMs: undefined,
+      handshakeMs: undefined,
       isTooLarge: undefined,
     });
   });

@@ -67,6 +67,7 @@ export function toParsedPoll(
     serviceMs: service?.durationMs,
     serviceTimeMs: service && Math.max(0, Math.trunc(service.durationMs - service.pathMs)),
     certificateEndMs: answer?.certificateEndMs,
+    handshakeMs: outcome.handshakeMs,
     isTooLarge: parsed.kind === 'error' ? parsed.isTooLarge : undefined,
     outcome: parsed.kind === 'error' ? { kind: 'error', ...errorOf(parsed.reason, probe, outcome) } : parsed,
   };
@@ -88,5 +89,6 @@ function errorOf(reason: string, probe: PollResult['probe'], outcome: PollResult
 export function responseOf({ probe, outcome }: PollResult): Response {
   if (!usesNetwork(probe)) return 'unsent';
   if (outcome.kind === 'answer' || !isNoResponse(outcome.failure)) return 'some';
-  return outcome.failure.hasPayload || outcome.failure.isServing ? 'partial' : 'none';
+  if (outcome.failure.hasPayload || outcome.failure.isServing) return 'partial';
+  return outcome.failure.class === 'refused' ? 'refused' : 'none';
 }

@@ -4,16 +4,16 @@ import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { PathTime } from '../poll/path-time.ts';
 
 /**
- * What came back over the network. `none`: a timeout or a refusal. `partial`: the same for only one of the
- * payload and the service URL. `unsent`: the poll used no network.
+ * What came back over the network. `refused`: a host or a firewall refused the connection. `none`: a timeout or any
+ * other error. `partial`: one of these for only the payload or the service URL. `unsent`: the poll used no network.
  */
-export type Response = 'some' | 'partial' | 'none' | 'unsent';
+export type Response = 'some' | 'partial' | 'refused' | 'none' | 'unsent';
 
 /** Returns true if the network worked when the poll was sent. */
 export const reachedCache = (response: Response): boolean => response === 'some' || response === 'partial';
 
 /** Returns true if a request got no response, which may be the fault of the network. */
-export const lacksResponse = (response: Response): boolean => response === 'none' || response === 'partial';
+export const lacksResponse = (response: Response): boolean => response !== 'some' && response !== 'unsent';
 
 /** In distributed mode, the polls of all monitors decide together whether a cache is down. */
 export interface PollReview {

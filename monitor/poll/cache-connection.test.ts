@@ -9,7 +9,7 @@ import { makeCertificates } from '../testing/certificates.ts';
 import { answered, connectTo, failed, fetchOver, head, says } from '../testing/fetching.ts';
 import { freePort, httpServer, onRequest, portOf, tcpServer } from '../testing/servers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
-import type { FetchOutcome } from './exchange.ts';
+import type { FetchOutcome } from './fetch-outcome.ts';
 
 describe('the request of a poll', () => {
   async function headOf(t: TestContext, changes: Partial<ConnectionOptions> = {}): Promise<string[]> {

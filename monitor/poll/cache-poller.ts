@@ -5,7 +5,7 @@ import { Backlog } from './backlog.ts';
 import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import { EventLoopStalls } from './event-loop-stalls.ts';
-import { attemptStartMs, type FetchOutcome, waitedMs } from './exchange.ts';
+import { attemptStartMs, type FetchOutcome, waitedMs } from './fetch-outcome.ts';
 import type { GzipGuard } from './gzip-guard.ts';
 import type { PathTime } from './path-time.ts';
 import type { MissReason, TickObserver } from './poll-counters.ts';

@@ -18,8 +18,9 @@ import {
 } from '../testing/fetching.ts';
 import { freePort, httpServer, onRequest, tcpServer } from '../testing/servers.ts';
 import { BodyBudget } from './body-budget.ts';
-import { Exchange, type FetchOutcome } from './exchange.ts';
+import { Exchange } from './exchange.ts';
 import type { FailureClass } from './fetch-failure.ts';
+import type { FetchOutcome } from './fetch-outcome.ts';
 import { PathTime } from './path-time.ts';
 
 describe('a poll succeeds', () => {

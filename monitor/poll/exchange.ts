@@ -7,85 +7,16 @@ import {
   BodyLimitError,
   badStatus,
   DeadlineError,
-  type FetchFailure,
   fetchFailure,
   missingText,
   ResponseError,
 } from './fetch-failure.ts';
+import { Answer, type FetchOutcome } from './fetch-outcome.ts';
 import type { PathTime } from './path-time.ts';
 import { MAX_FAR_TIMEOUTS } from './poll-targets.ts';
 import { ReceivedBody } from './received-body.ts';
 import type { ResponseHandler, ResponseHead } from './response-parser.ts';
 import { TextSearch } from './text-search.ts';
-
-export type FetchOutcome =
-  | {
-      readonly kind: 'answer';
-      readonly body: Buffer;
-      readonly contentType: string;
-      /** Monotonic time at which the request was sent, after connecting. */
-      readonly sentMs?: number;
-      /** Set if a retry got this answer: its start, on the clock of the connection's timers. */
-      readonly retriedMs?: number | undefined;
-      /** The `Date` header in ms since the epoch, if there is a valid one. */
-      readonly dateMs?: number | undefined;
-      /** The `ETag` header, or empty. */
-      readonly etag?: string;
-      /** The time from its arrival until the service URL had responded too. */
-      readonly waitedMs?: number;
-      /** The part of its duration that the path to a far cache has cost. */
-      readonly pathMs?: number | undefined;
-      /** Set if the service URL was requested too. */
-      readonly service?: ServiceTime | undefined;
-      /** The end of the server's certificate, in ms since the epoch. With a service URL, the earlier of both. */
-      readonly certificateEndMs?: number | undefined;
-    }
-  | {
-      readonly kind: 'failure';
-      readonly failure: FetchFailure;
-      /** The `Location` header of a redirect that the caller has to handle. */
-      readonly location?: string;
-    };
-
-export interface ServiceTime {
-  /** Measured like the duration of a poll. */
-  readonly durationMs: number;
-  /** The part of it that the path to a far cache has cost. */
-  readonly pathMs: number;
-}
-
-class Answer {
-  readonly kind = 'answer';
-  readonly body: Buffer;
-  readonly contentType: string;
-  readonly etag: string;
-  readonly sentMs: number;
-  retriedMs: number | undefined;
-  dateMs: number | undefined;
-  pathMs: number | undefined;
-  certificateEndMs: number | undefined;
-
-  constructor(body: Buffer, contentType: string, etag: string, sentMs: number) {
-    this.body = body;
-    this.contentType = contentType;
-    this.etag = etag;
-    this.sentMs = sentMs;
-  }
-}
-
-/** Returns when the attempt that decided a poll started. The time before a retry is not the cache's `queryTime`. */
-export const attemptStartMs = (outcome: FetchOutcome, pollStartMs: number): number =>
-  (outcome.kind === 'answer' ? outcome.retriedMs : undefined) ?? pollStartMs;
-
-/** Returns how long an answer has waited for the service URL. That time is not the cache's `queryTime` either. */
-export const waitedMs = (outcome: FetchOutcome): number =>
-  (outcome.kind === 'answer' ? outcome.waitedMs : undefined) ?? 0;
-
-/** Returns the outcome that replaces a complete answer for which there is no memory. */
-export const evictedOutcome = (): FetchOutcome => ({
-  kind: 'failure',
-  failure: { ...fetchFailure(new ResponseError('evicted'), '', 'body'), status: 200 },
-});
 
 /** What makes a response of a service URL good. */
 export type Expectations = Pick<ServiceUrl, 'statuses' | 'body'>;
@@ -145,6 +76,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
   #done: ((outcome: FetchOutcome) => void) | null;
   #sentMs = 0;
   #retriedMs: number | undefined;
+  #handshakeMs: number | undefined;
   #status = 0;
   #gzip = false;
   #contentType = '';
@@ -191,7 +123,12 @@ export class Exchange implements ResponseHandler, BodyHolder {
 
   /** Called after the handshake of TCP. */
   onConnected(): void {
-    this.#first.path?.handshakes.add(this.#first.timers.now() - (this.#retriedMs ?? this.#startMs));
+    this.#handshakeMs = this.#attemptMs;
+    this.#first.path?.handshakes.add(this.#handshakeMs);
+  }
+
+  get #attemptMs(): number {
+    return this.#first.timers.now() - (this.#retriedMs ?? this.#startMs);
   }
 
   onSent(): void {
@@ -256,7 +193,11 @@ export class Exchange implements ResponseHandler, BodyHolder {
     }
     const reason = error instanceof Error ? error : new Error(String(error));
     const failure = fetchFailure(reason, this.#connection.url, hasHeaders ? 'body' : 'before-headers');
-    this.#finish({ kind: 'failure', failure: hasHeaders ? { ...failure, status: this.#status } : failure });
+    if (hasHeaders) this.#finish({ kind: 'failure', failure: { ...failure, status: this.#status } });
+    else {
+      const handshakeMs = failure.class === 'refused' ? this.#attemptMs : this.#handshakeMs;
+      this.#finish({ kind: 'failure', failure, ...(handshakeMs !== undefined && { handshakeMs }) });
+    }
   }
 
   evict(): void {
@@ -324,6 +265,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
     const answer = new Answer(this.#body.bytes, this.#contentType, this.#etag, this.#sentMs);
     answer.retriedMs = this.#retriedMs;
     answer.dateMs = this.#dateMs;
+    answer.handshakeMs = this.#handshakeMs;
     answer.certificateEndMs = this.#connection.certificateEndMs;
     answer.pathMs =
       this.#first.path && this.#pathMs(this.#first.timers.now() - this.#requestMs - this.#responseMs);

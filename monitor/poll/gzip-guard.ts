@@ -1,6 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
-import type { FetchOutcome } from './exchange.ts';
+import type { FetchOutcome } from './fetch-outcome.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 
 /** `stats_over_http` compresses on its thread's stack, and crashes Traffic Server above about 480 kB. */

@@ -13,7 +13,8 @@ import { optionsFor } from '../testing/fetching.ts';
 import { freePort, httpServer, portOf } from '../testing/servers.ts';
 import { BodyBudget } from './body-budget.ts';
 import { CacheConnection } from './cache-connection.ts';
-import { Exchange, type Expectations, type FetchOutcome } from './exchange.ts';
+import { Exchange, type Expectations } from './exchange.ts';
+import type { FetchOutcome } from './fetch-outcome.ts';
 import type { Probe } from './poll-targets.ts';
 import { connectProbe } from './probe-connection.ts';
 

@@ -2,7 +2,7 @@
 
 import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, type BodyHolder, cacheBodies } from './body-budget.ts';
-import { attemptStartMs, evictedOutcome, type FetchOutcome, type ServiceTime } from './exchange.ts';
+import { attemptStartMs, evictedOutcome, type FetchOutcome, type ServiceTime } from './fetch-outcome.ts';
 import { type GzipGuard, mayCrashOnGzip } from './gzip-guard.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 import { aliasesOf } from './redirect.ts';

@@ -5,7 +5,8 @@ import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { answered, failed, fetchOver, head, optionsFor } from '../testing/fetching.ts';
 import { freePort, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { attemptStartMs, Exchange } from './exchange.ts';
+import { Exchange } from './exchange.ts';
+import { attemptStartMs } from './fetch-outcome.ts';
 import { RetryingConnection } from './retrying-connection.ts';
 
 const TIMEOUT_MS = 2000;

@@ -1,7 +1,7 @@
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { CacheConnection, type ConnectionOptions } from './cache-connection.ts';
-import type { FetchOutcome } from './exchange.ts';
 import { isNoResponse } from './fetch-failure.ts';
+import type { FetchOutcome } from './fetch-outcome.ts';
 
 export interface RetryingConnectionOptions extends ConnectionOptions {
   /**
@@ -33,6 +33,7 @@ export class RetryingConnection {
   #timer: object | null = null;
   /** True if the last response took less than half the timeout. */
   #wasFast = false;
+  #wasUnanswered = false;
 
   constructor(options: RetryingConnectionOptions) {
     this.#options = options;
@@ -70,6 +71,7 @@ export class RetryingConnection {
           }
         }
         this.#wasFast = !isUnanswered && (connection === this.#second || elapsedMs < halfMs);
+        this.#wasUnanswered = isUnanswered;
         this.#keep(connection);
         if (outcome.kind === 'failure') done(badResponse ?? outcome);
         else done(retriedMs === undefined ? outcome : { ...outcome, retriedMs });
@@ -77,8 +79,9 @@ export class RetryingConnection {
     };
     const retry = (): void => {
       if (this.#connection.hasResponse) return;
-      // The response may be waiting unread, and other monitors take a retry for bad news of the cache.
-      const allowanceMs = stalls?.allowanceMs(stalledBeforeMs, timeoutMs) ?? 0;
+      // The response may be waiting unread, and other monitors take a retry for bad news of the cache. After a
+      // failure that is no news, and the retry has to come before the timeout, because it confirms the failure.
+      const allowanceMs = stalls?.allowanceMs(stalledBeforeMs, this.#wasUnanswered ? halfMs : timeoutMs) ?? 0;
       if (allowanceMs > allowedMs) {
         this.#timer = this.#timers.set(retry, Math.min(allowanceMs - allowedMs, halfMs));
         allowedMs = allowanceMs;

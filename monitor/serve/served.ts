@@ -6,11 +6,13 @@ import type { ReachMatrix } from '../api/map-routes.ts';
 import type { RemotePollResult } from '../api/monitor-routes.ts';
 import type { Settings } from '../config/settings.ts';
 import type { Report, ReportRequest } from '../fleet/reports/report-format.ts';
+import type { Sender } from '../fleet/reports/senders.ts';
 import type { Moves } from '../fleet/snapshot-sync/moves.ts';
 import type { SnapshotSync } from '../fleet/snapshot-sync/snapshot-sync.ts';
 import type { OtherMonitors } from '../fleet/statistics/statistics-format.ts';
 import type { RemoteDetails } from '../fleet/values/remote-details.ts';
 import type { ValuesExchange } from '../fleet/values/values-exchange.ts';
+import type { Blindness } from '../fleet/verdicts/blindness.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { EventRing } from '../health/events.ts';
@@ -48,12 +50,11 @@ export interface ServedGroups extends GroupVerdicts {
   readonly relievedGroups: ReadonlySet<GroupName>;
   /** True while this monitor publishes nothing because it is cut off from the caches. */
   readonly isCutOff: boolean;
-  /** Why this monitor knows too little of the CDN to answer routers, or null. */
-  readonly blindReason: string | null;
+  readonly blindness: Readonly<Pick<Blindness, 'reason' | 'uplinkProblem'>>;
   /** Returns true if no monitor can confirm the verdict on a cache now. */
   isUnknown(cache: CacheName): boolean;
   /** Returns the observations that another monitor asks for, or null until there is a plan. */
-  report(request: ReportRequest): Report | null;
+  report(request: ReportRequest, sender?: Sender): Report | null;
   /** Returns the group that has to poll a cache, or null if the cache is unknown. */
   groupOf(cache: CacheName): GroupName | null;
   reachMatrix(): ReachMatrix;
@@ -125,4 +126,4 @@ export interface Served {
 
 /** Returns why a monitor that is ready withholds its verdicts on the CDN, or null if it serves them. */
 export const noVerdictsReason = ({ peering, groups }: Pick<Served, 'peering' | 'groups'>): string | null =>
-  peering.quorumProblem() ?? groups?.blindReason ?? null;
+  peering.quorumProblem() ?? groups?.blindness.reason ?? null;

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { CacheConnection, type ConnectionOptions } from '../poll/cache-connection.ts';
-import type { FetchOutcome } from '../poll/exchange.ts';
 import type { FailureClass } from '../poll/fetch-failure.ts';
+import type { FetchOutcome } from '../poll/fetch-outcome.ts';
 import { onRequest, tcpServer } from './servers.ts';
 
 /** `maxBodyBytes` of the connections below. */

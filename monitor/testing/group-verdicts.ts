@@ -60,12 +60,13 @@ export function verdictsOf(
     polling: { pollSoon: ignore },
     extraPolls: { send: ignore },
     groups: { pollEarly: ignore },
+    log: { warning: ignore, info: ignore },
     notifyPeers: ignore,
     onFault: assert.ifError,
   });
   const verdicts = new VerdictLoop(machine, actors, clock.now);
   const older = new OlderMonitors({ verdicts, opinions, onFault: assert.ifError });
-  const reports = new ReportExchange({ verdicts, older, states, combined, onStatuses: ignore });
+  const reports = new ReportExchange({ key: self, verdicts, older, states, combined, onStatuses: ignore });
   verdicts.run({ kind: 'config', ...groups.verdicts });
   /** Records a health poll of edge-1, as `PollProcessor` does. The default is a good answer. */
   const poll = (outcome: ParsedPoll['outcome'] = { kind: 'sample', sample: sample() }): void => {

@@ -4,8 +4,8 @@ import { parsePeerPoll } from '../fleet/peering/parse-peer-poll.ts';
 import type { NewChange } from '../history/change.ts';
 import { ChangeLog } from '../history/change-log.ts';
 import { findChanges, groupIntoIncidents, NO_FILTER } from '../history/incidents.ts';
-import type { FetchOutcome } from '../poll/exchange.ts';
 import { badStatus } from '../poll/fetch-failure.ts';
+import type { FetchOutcome } from '../poll/fetch-outcome.ts';
 import { incidentTexts } from './page/incident-texts.ts';
 
 function incidentOf(reasons: readonly string[], rest: Partial<NewChange> = {}, omitted = 0) {

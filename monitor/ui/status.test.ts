@@ -33,6 +33,7 @@ const cases: [
   [{ unconfirmed: 6 }, {}, 'warn 6 unconfirmed · cdn'],
   [{}, { servicesDown: 1 }, 'bad 1 service down · cdn'],
   [{ quorumProblem: 'too few' }, {}, 'bad no verdicts · cdn'],
+  [{ uplinkProblem: 'nothing answers' }, {}, 'bad cut off · cdn'],
   [{ caches: { ...caches, all: 0 } }, {}, 'warn no caches · cdn'],
   [{ usingDummyTO: true }, {}, 'warn old snapshot · cdn'],
   [{ caches: { ...caches, available: 0, outOfService: 9 } }, {}, 'bad none available · cdn'],

@@ -78,6 +78,7 @@ export function resolveGroup(
         httpTimeoutMs: spec.httpTimeoutMs ?? null,
         groupFailoverMs: spec.groupFailoverMs ?? null,
         secondOpinionMs: spec.secondOpinionMs ?? null,
+        uplink: spec.uplink || null,
         statsdAddress: spec.statsdAddress ?? null,
         alertmanagerUrl: spec.alertmanagerUrl,
         logFormat: spec.logFormat,

@@ -84,6 +84,7 @@ export interface MonitorParameters {
   readonly httpTimeoutMs: number | null;
   readonly groupFailoverMs: number | null;
   readonly secondOpinionMs: number | null;
+  readonly uplink: string | null;
   /** `host:port`. */
   readonly statsdAddress: string | null;
   /** If undefined, the web UI has no links to silences. */

@@ -11,7 +11,7 @@ const { monitor } = groupPlan();
 test('a setting that a group leaves out is not in the file', () => {
   assert.doesNotMatch(
     monitorCfg(groupPlan()),
-    /http_timeout_ms|group_failover_ms|statsd_address|second_opinion_ms|alertmanager_url|log_format/,
+    /http_timeout_ms|group_failover_ms|statsd_address|second_opinion_ms|uplink|alertmanager_url|log_format/,
   );
 });
 
@@ -24,6 +24,7 @@ test('a monitor knows every key that a group can set', () => {
     httpTimeoutMs: 5000,
     groupFailoverMs: 0,
     secondOpinionMs: 0,
+    uplink: 'fra-1',
     statsdAddress: 'statsd:8125',
     alertmanagerUrl: 'https://alerts.example.net',
     logFormat: 'json' as const,
@@ -35,6 +36,7 @@ test('a monitor knows every key that a group can set', () => {
   assert.equal(settings.bandwidthHistoryPolls, 10);
   assert.equal(settings.httpTimeoutMs, 5000);
   assert.equal(settings.groupFailoverMs, 0);
+  assert.equal(settings.uplink, 'fra-1');
   assert.equal(settings.secondOpinionMs, 0);
   assert.equal(settings.logFormat, 'json');
 });

@@ -43,6 +43,7 @@ export function monitorCfg(plan: GroupPlan): string {
     http_timeout_ms: monitor.httpTimeoutMs,
     group_failover_ms: monitor.groupFailoverMs,
     second_opinion_ms: monitor.secondOpinionMs,
+    uplink: monitor.uplink,
     statsd_address: monitor.statsdAddress,
     alertmanager_url: monitor.alertmanagerUrl ?? null,
     snapshot_shrink_hold_ms: monitor.snapshotShrinkHoldMs,

@@ -27,14 +27,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, cdn: cdn1 }
             exp_annotations:
-              summary: No monitor of CDN cdn1 answers routers.
+              summary: No monitor of CDN cdn1 gives routers current states.
               description: &down >-
                 Every monitor is gone, not ready, cut off, or without its quorum. Routers use the last answer, and still send
                 clients to caches that fail now.
               runbook: &down-page docs/runbooks/TrafficMonitorsDown.md
           - exp_labels: { severity: critical, cdn: cdn2 }
             exp_annotations:
-              summary: No monitor of CDN cdn2 answers routers.
+              summary: No monitor of CDN cdn2 gives routers current states.
               description: *down
               runbook: *down-page
       - { eval_time: 35m, alertname: TrafficMonitorsDown, exp_alerts: [] }
@@ -59,7 +59,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, namespace: live, cdn: cdn1 }
             exp_annotations:
-              summary: No monitor of CDN cdn1 in namespace live answers routers.
+              summary: No monitor of CDN cdn1 in namespace live gives routers current states.
               description: *down
               runbook: *down-page
       - { eval_time: 30m, alertname: TrafficMonitorsDown, exp_alerts: [] }
@@ -211,7 +211,7 @@ tests:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
               summary: Too few caches answer tm-1.
-              description: Either most caches of CDN cdn1 are down, or tm-1 is cut off from them. It answers 503 to routers.
+              description: Either most caches of CDN cdn1 are down, or tm-1 is cut off from them. Routers get 503 or the last known states.
               runbook: docs/runbooks/TrafficMonitorCutOff.md
               web_ui: "#groups"
       - { eval_time: 30m, alertname: TrafficMonitorCutOff, exp_alerts: [] }

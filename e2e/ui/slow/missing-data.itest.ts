@@ -65,6 +65,16 @@ test('the web UI never looks better than the CDN is', { skip }, async (t) => {
       await page.close();
     });
 
+    await t.test(`${device}: a lost uplink shows, although routers still get states`, async () => {
+      const { page } = await openPage(browser, url, screen);
+      const overview = JSON.parse((await folder.get('/api/overview')).text);
+      const json = { ...overview, uplinkProblem: 'this monitor seems cut off' };
+      await page.route('**/api/overview', (route) => route.fulfill({ json }));
+      await shows(page, '#notice-uplink', /old states of some caches: this monitor seems cut off/);
+      await tabShows(page, 'bad', /^cut off/);
+      await page.close();
+    });
+
     await t.test(
       `${device}: "live" turns off when the monitor responds but has stopped polling`,
       async () => {

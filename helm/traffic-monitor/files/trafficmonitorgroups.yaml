@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: ab769d7e9cf6a680
+    trafficcontrol.cdn/spec-hash: 2feae63dc8139984
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -389,6 +389,14 @@ spec:
                     it healthy. Default: 1000. Disabled by 0 or healthProtocol pessimistic.
                   minimum: 0
                   maximum: 60000
+                uplink:
+                  type: string
+                  minLength: 1
+                  description: >-
+                    A name for the group's uplink, such as its data centre. Groups with the same name share
+                    one, so they do not confirm each other's network. Default: groups less than 10 ms apart
+                    share one.
+                  maxLength: 253
                 statsdAddress:
                   type: string
                   minLength: 1

@@ -14,7 +14,7 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            No monitor of CDN {{ $labels.cdn }}{{ with $labels.namespace }} in namespace {{ . }}{{ end }} answers routers.
+            No monitor of CDN {{ $labels.cdn }}{{ with $labels.namespace }} in namespace {{ . }}{{ end }} gives routers current states.
           description: >-
             Every monitor is gone, not ready, cut off, or without its quorum. Routers use the last answer, and still send
             clients to caches that fail now.
@@ -88,8 +88,8 @@ groups:
         annotations:
           summary: Too few caches answer {{ $labels.instance }}.
           description: >-
-            Either most caches of CDN {{ $labels.cdn }} are down, or {{ $labels.instance }} is cut off from them. It
-            answers 503 to routers.
+            Either most caches of CDN {{ $labels.cdn }} are down, or {{ $labels.instance }} is cut off from them. Routers
+            get 503 or the last known states.
           runbook: docs/runbooks/TrafficMonitorCutOff.md
           web_ui: "#groups"
 

@@ -60,6 +60,7 @@ export async function readMonitor(
           `all polls of ${name} fail: ${overview.failedPolls}; either these caches are all down, or it cannot reach them`,
         ]
       : []),
+    ...(overview.uplinkProblem && notReady === null ? [overview.uplinkProblem] : []),
     ...(silent.length > 0 ? [`these monitor groups do not answer: ${silent.join(', ')}`] : []),
   ];
   return {

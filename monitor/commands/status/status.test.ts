@@ -109,6 +109,12 @@ admin   london      out                      2026-05-07T04:03:01Z  >2m5s  set to
     assert.match(stdout, /^Routers have stopped asking. The last request went to tm-2, 5 min ago.$/m);
   });
 
+  it('warns of a lost uplink, although the monitor serves', async (t) => {
+    const overview = { uplinkProblem: 'this monitor seems cut off' };
+    const { stdout } = await (await statusAt(t, fakeMonitor(caches, { '/api/overview': overview })))();
+    assert.match(stdout, /^Warning: this monitor seems cut off$/m);
+  });
+
   it('shows the cause that the monitor serves, and reads the text of an earlier release', async (t) => {
     const row = {
       name: 'full',

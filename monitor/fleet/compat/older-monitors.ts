@@ -1,5 +1,5 @@
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
+import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.ts';
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
@@ -28,11 +28,19 @@ export class OlderMonitors {
   readonly reader: OlderVerdicts;
   readonly #options: OlderMonitorsOptions;
   readonly #queues = new Map<GroupName, OpinionQueue>();
-  readonly #inLegacyMode = new Set<MonitorName>();
+  readonly #inLegacyMode = new Map<MonitorName, GroupName>();
 
   constructor(options: OlderMonitorsOptions) {
     this.#options = options;
     this.reader = new OlderVerdicts(options.verdicts.known);
+  }
+
+  /** Forgets the groups that have left. */
+  configure(): void {
+    const { groups } = this.#options.verdicts.known.config;
+    keepOnly(this.#queues, groups);
+    for (const [member, group] of this.#inLegacyMode)
+      if (!groups.has(group)) this.#inLegacyMode.delete(member);
   }
 
   /** Returns the path at which a member of another group has its verdicts. */
@@ -55,7 +63,8 @@ export class OlderMonitors {
       some.some(({ name }) => answer.caches.has(name));
     // Only a monitor in legacy mode answers for every cachegroup.
     const isLegacy = !isDeveloperMonitor && [...verdicts.known.caches.byCachegroup.values()].every(isCovered);
-    this.#inLegacyMode[isLegacy ? 'add' : 'delete'](member);
+    if (isLegacy) this.#inLegacyMode.set(member, group);
+    else this.#inLegacyMode.delete(member);
     verdicts.run({ kind: 'responded', group, sentMs, arrivedMs: monotonicNow() });
     this.receive(group, isLegacy ? member : '', caches, sentMs);
     return caches.keys();

@@ -1,4 +1,5 @@
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
@@ -65,6 +66,7 @@ export class OpinionClient {
         return readCopy(secondOpinion, readJsonObject(text));
       } catch (error) {
         if (error instanceof DeadlineError) {
+          keepOnly(this.#lateMs, { has: (one) => this.#options.links.urlOf(one) !== null });
           this.#lateMs.set(name, monotonicNow());
           break;
         }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AssignedGroup } from '../../../common/assignment/document.ts';
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
+import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
@@ -25,6 +26,8 @@ export class Link {
   readonly members: readonly Member[];
   /** The polls for verdicts turn it, and so find out for all other requests who responds. */
   readonly rotation: MemberRotation;
+  /** A large report takes long to write, so this has the times of all requests. */
+  readonly distance = new LastingMinimum();
 
   /** @param seed makes monitors start with different members */
   constructor(group: GroupName, kind: Link['kind'], members: readonly Member[], seed: string) {
@@ -68,7 +71,7 @@ export class Links {
   constructor({ self, userAgent, sitePem, now = monotonicNow }: LinksOptions) {
     this.#self = self;
     this.missing = new MissingRoutes(now);
-    this.client = new MonitorClient(userAgent, sitePem, this.missing);
+    this.client = new MonitorClient(userAgent, sitePem, this.missing, (url, ms) => this.distanceTo(url, ms));
   }
 
   /** Links to these groups from now on. A link stays the same object while its members are the same. */
@@ -98,6 +101,13 @@ export class Links {
     for (const { members } of this.#all)
       for (const { name, url } of members) if (name === monitor) return url;
     return null;
+  }
+
+  /** Notes the time until a monitor's response. Returns the least such time of its link. */
+  distanceTo(url: string, durationMs: number): number {
+    const link = this.#all.find(({ members }) => members.some((one) => url.startsWith(`${one.url}/`)));
+    link?.distance.add(monotonicNow(), durationMs);
+    return link?.distance.value ?? durationMs;
   }
 
   /** Returns true unless a monitor is known to have only verdicts. */

@@ -41,13 +41,18 @@ export interface LinesOptions {
   readonly onChunk?: (length: number) => void;
 }
 
+type OnTimed = (url: string, durationMs: number) => void;
+
 /** Sends requests to other monitors and sites. Each running request has its own connection, so none delays another. */
 export class MonitorClient {
   readonly #pools: Readonly<Record<'own' | 'forClients' | 'listeners', MonitorClients>>;
   readonly #missing: MissingRoutes | undefined;
+  readonly #onTimed: OnTimed | undefined;
   readonly #headers: Readonly<Record<string, string>>;
 
-  constructor(userAgent: string, sitePem?: () => SitePem, missing?: MissingRoutes) {
+  /** @param onTimed gets the time until the headers of each response with status 200 */
+  constructor(userAgent: string, sitePem?: () => SitePem, missing?: MissingRoutes, onTimed?: OnTimed) {
+    this.#onTimed = onTimed;
     this.#missing = missing;
     const idle = { idleTimeoutMs: IDLE_TIMEOUT_MS };
     this.#pools = {
@@ -129,7 +134,9 @@ export class MonitorClient {
    * @throws StatusError if the status is not 200
    */
   async #get(client: Getter, url: string, options: RequestOptions): Promise<HttpResponse> {
+    const startMs = performance.now();
     const response = await client.get(url, options);
+    if (response.statusCode === 200) this.#onTimed?.(url, performance.now() - startMs);
     this.#missing?.readAnnouncement(url, response.headers[ROUTES_HEADER]);
     if (response.statusCode === 200) return response;
     const { statusCode, headers, body } = response;

@@ -25,8 +25,6 @@ export interface TakeoverConfig {
   readonly sites?: SitePlacements | null;
   /** The time without news after which a group's cachegroups are taken over. 0 disables this. */
   readonly groupFailoverMs: number;
-  /** The interval of health polls. */
-  readonly intervalMs: number;
   /** The interval at which monitors poll each other. */
   readonly peerIntervalMs: number;
 }
@@ -143,7 +141,7 @@ export class Takeovers {
         monitors,
         observers,
         rankOf,
-        maxSilenceMs: maxSilenceMs(config),
+        maxSilenceMs: maxSilenceMs(news.known.config),
         addresses: neglected.addresses,
         needsAnswer: !isAbsent,
       });

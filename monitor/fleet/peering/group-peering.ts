@@ -206,7 +206,7 @@ export class GroupPeering {
   async #fetchReport(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
     const { name, url } = member;
     const { verdicts, reports, links } = this.#options;
-    const { roundTripMs } = verdicts.known.network;
+    const { roundTripMs } = verdicts.known.contacts;
     const site = isSiteUrl(url) ? siteOfGroup(group) : undefined;
     // A new connection, its TLS handshake and a lost packet cost a round trip each.
     const timeoutMs = verdicts.known.stretch * this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
@@ -255,11 +255,11 @@ export class GroupPeering {
 
   /** Returns the groups that need a relay: those that fail or are overdue, and the own if one of its members fails. */
   #unheardGroups(): readonly GroupName[] {
-    const { network, stretch } = this.#options.verdicts.known;
+    const { contacts, stretch } = this.#options.verdicts.known;
     const nowMs = monotonicNow();
     // A monitor that is short of CPU finds every group overdue, and must not ask for more.
     const isOverdue = (group: GroupName): boolean =>
-      stretch === 1 && nowMs - (this.#askedMs.get(group) ?? nowMs) > HOP_MS + 2 * network.roundTripTo(group);
+      stretch === 1 && nowMs - (this.#askedMs.get(group) ?? nowMs) > HOP_MS + 2 * contacts.roundTripTo(group);
     const failing = this.states.sorted.flatMap(({ name, error }) =>
       error !== null || isOverdue(name) ? name : [],
     );
@@ -307,7 +307,12 @@ export class GroupPeering {
     polled: PolledPeer<GroupName>;
     known: Iterable<CacheName>;
   } {
-    const { reports, older } = this.#options;
+    const { reports, older, links, verdicts } = this.#options;
+    if (outcome.kind !== 'failure') {
+      const distanceMs = links.distanceTo(url, durationMs);
+      const uplink = outcome.kind === 'report' && outcome.isWhole ? (outcome.report.uplink ?? {}) : null;
+      verdicts.run({ kind: 'located', group, distanceMs, uplink });
+    }
     const times = { endMs, monotonicMs: monotonicNow() };
     if (outcome.kind !== 'report') {
       const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;

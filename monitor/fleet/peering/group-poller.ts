@@ -1,7 +1,7 @@
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
-import type { FetchOutcome } from '../../poll/exchange.ts';
+import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../links/change-listener.ts';
 import type { Link, Links, Member } from '../links/links.ts';

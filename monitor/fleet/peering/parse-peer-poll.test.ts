@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { FetchOutcome } from '../../poll/exchange.ts';
+import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { parsePeerPoll } from './parse-peer-poll.ts';
 
 const URL = 'http://tm-b.cdn.test:80/publish/CrStates?raw';

@@ -1,7 +1,7 @@
 import { reasonOf } from '../../parse/unreadable.ts';
 import { readPeerAnswer } from '../../peers/peer-answer.ts';
 import type { PolledPeer } from '../../peers/peer-states.ts';
-import type { FetchOutcome } from '../../poll/exchange.ts';
+import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 
 type PeerPoll = Omit<PolledPeer<string>, 'peer' | 'outcome'> & { readonly outcome: FetchOutcome };
 

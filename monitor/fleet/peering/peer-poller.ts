@@ -2,7 +2,7 @@ import type { MonitorName } from '../../../common/ids.ts';
 import { FINDINGS_HEADER } from '../../api/paths.ts';
 import { monitorBodies } from '../../poll/body-budget.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
-import type { FetchOutcome } from '../../poll/exchange.ts';
+import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import { secureUrl } from '../../poll/redirect.ts';
 import { EarlyPolls, earlySpacingMs, type Listen, MAX_SPACING_MS } from '../links/change-listener.ts';

@@ -70,7 +70,6 @@ export function planGroups(input: GroupPlanInput): GroupPlan {
       monitoredCaches: health.monitoredCaches,
       // A developer's monitor never takes over other caches.
       groupFailoverMs: onlyCaches === null ? settings.groupFailoverMs : 0,
-      intervalMs: healthIntervalMs,
       peerIntervalMs,
       // A cache is known after two polls, and the first may be one interval away.
       startTimeoutMs: 4 * Math.max(healthIntervalMs, settings.statPolling ? statIntervalMs : 0),

@@ -4,6 +4,7 @@ import { usesNetwork } from '../../../common/snapshot/cache-probes.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type CachePlan, missingFamily } from '../../pipeline/cache-plan.ts';
 import { type PollTarget, planTargets } from '../../poll/poll-targets.ts';
+import { membersOf } from '../ownership/responsibility.ts';
 import type { CachePolling } from '../verdicts/address.ts';
 import { NO_SITES } from '../verdicts/places.ts';
 import type { VerdictsConfig } from '../verdicts/verdicts-config.ts';
@@ -17,7 +18,7 @@ export interface VerdictsPlan {
 /** A few ONLINE caches suffice to show that the network works. */
 const MAX_ONLINE_CACHES = 50;
 
-/** Returns what `CdnVerdicts` needs to know of a plan. */
+/** Returns what the state machine needs to know of a plan. */
 export function planVerdicts(
   {
     assignment: { document },
@@ -43,18 +44,15 @@ export function planVerdicts(
       : [];
   });
   const isDeveloperMonitor = settings.developerCaches.length > 0;
-  const inService = health.monitoredCaches.flatMap(({ status, server }) =>
-    status === 'REPORTED' ? server.cachegroup : [],
-  );
-  // The groups of one site share its uplink.
-  const otherSites = otherGroups.filter(({ isSite }) => isSite);
-  const outside = new Set(
-    (otherSites.length > 0 ? otherSites : otherGroups).flatMap(({ cachegroups }) => cachegroups),
-  );
+  const staffed = otherGroups.filter(({ members }) => members.length > 0);
   const config: VerdictsConfig = {
     cdn: document.cdn,
     group: document.group,
-    otherGroups: otherGroups.filter(({ members, isSite }) => members.length > 0 && !isSite).length,
+    members: membersOf(document).length,
+    groups: new Map(
+      staffed.map(({ name, members, cachegroups }) => [name, { members: members.length, cachegroups }]),
+    ),
+    uplink: settings.uplink,
     sites: sites?.verdicts ?? NO_SITES,
     protocol: settings.healthProtocol,
     pollingProtocol: settings.cachePollingProtocol,
@@ -66,8 +64,9 @@ export function planVerdicts(
     ),
     intervalMs: parameters.healthIntervalMs,
     peerIntervalMs: parameters.peerIntervalMs,
+    longestTimeoutMs: targets.reduce((longest, { timeoutMs }) => Math.max(longest, timeoutMs), 0),
     hasStatPolls: settings.statPolling,
-    cachegroups: new Map(inService.map((one) => [one, outside.has(one)])),
+    hasCachesInService: health.monitoredCaches.some(({ status }) => status === 'REPORTED'),
     missingFamily: missingFamily(hostFamilies),
     unpollable: health.unpollable,
     usesNetwork: !isDeveloperMonitor && targets.some(({ probes }) => probes.some(usesNetwork)),

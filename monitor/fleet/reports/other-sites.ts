@@ -23,10 +23,10 @@ export const OWN_SITE = groupName('');
  * sites, it passes everything on unchanged.
  */
 export class OtherSites {
-  readonly #known: Pick<Knowledge, 'config' | 'network'>;
+  readonly #known: Pick<Knowledge, 'config'>;
   readonly #splits = new Map<GroupName, SiteSplit & { readonly heardMs: number }>();
 
-  constructor(known: Pick<Knowledge, 'config' | 'network'>) {
+  constructor(known: Pick<Knowledge, 'config'>) {
     this.#known = known;
   }
 
@@ -71,16 +71,9 @@ export class OtherSites {
     };
   }
 
-  reportOut(report: Report, request: ReportRequest, self: Observer, nowMs: number): Report {
-    const { own, hash, share, others } = this.#config;
-    if (request.site === undefined) {
-      const ages = [...others.keys()].map(
-        (one) => [one, Math.round(nowMs - this.#known.network.lastAskedMs(one))] as const,
-      );
-      return ages.length === 0
-        ? report
-        : { ...report, askedBy: ages.filter(([, ms]) => Number.isFinite(ms)) };
-    }
+  reportOut(report: Report, request: ReportRequest, self: Observer): Report {
+    const { own, hash, share } = this.#config;
+    if (request.site === undefined) return report;
     const monitors = report.monitors.map(
       ([group, name, ...rest]): MonitorRow =>
         name.includes('/')
@@ -93,6 +86,7 @@ export class OtherSites {
     return {
       ...withUnreached(report, outside),
       monitors,
+      ...(report.uplink && { uplink: { name: report.uplink.name } }),
       site: request.site.split === hash ? site : { ...site, share },
     };
   }

@@ -7,7 +7,7 @@ import { readStays } from '../../peers/minimum-state.ts';
 import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
-import type { Observer } from '../verdicts/observation.ts';
+import { NEVER, type Observer } from '../verdicts/observation.ts';
 import { newsMs } from '../verdicts/timing.ts';
 import { NO_CONFIG } from '../verdicts/verdicts-config.ts';
 import { OwnVerdicts } from './member-verdicts.ts';
@@ -17,9 +17,12 @@ import { RemoteClock } from './remote-clock.ts';
 import type { Report, ReportCauses, ReportRequest } from './report-format.ts';
 import { type GroupFinding, ReceivedReport } from './report-reader.ts';
 import { ReportWriter } from './report-writer.ts';
+import { type Sender, Senders } from './senders.ts';
 import { UnreachedGroups } from './unreached-groups.ts';
 
 export interface ReportExchangeOptions {
+  /** A random text, as in `Senders`. */
+  readonly key: string;
   readonly verdicts: Verdicts;
   readonly older: Pick<OlderMonitors, 'reader'>;
   readonly states: Pick<CacheStates, 'adoptHoldsOf'>;
@@ -36,6 +39,7 @@ export interface ReportExchangeOptions {
 /** The adapter for current monitors. It writes requests for reports, answers such requests, and takes the answers. */
 export class ReportExchange {
   readonly statuses = new NewestStatuses();
+  readonly senders: Senders;
   readonly sites: OtherSites;
   readonly unreached: UnreachedGroups;
   readonly #options: ReportExchangeOptions;
@@ -45,6 +49,7 @@ export class ReportExchange {
 
   constructor(options: ReportExchangeOptions) {
     this.#options = options;
+    this.senders = new Senders(options.key);
     this.#own = new OwnVerdicts(options.verdicts.known, options.ownCaches ?? (() => null));
     this.sites = new OtherSites(options.verdicts.known);
     this.unreached = new UnreachedGroups(options.verdicts.known, options.unreachedGroups ?? (() => null));
@@ -67,6 +72,7 @@ export class ReportExchange {
       ...wanted,
       group: self.group,
       monitor: self.name,
+      key: this.senders.key,
       layout: caches.layout.hash,
       ...(verdicts.isUnsure && { wantsAnswers: true }),
       ...this.statuses.dates,
@@ -76,17 +82,21 @@ export class ReportExchange {
   }
 
   /** Takes another monitor's request, and returns its report. Returns null until there is a config. */
-  answer(received: ReportRequest): Report | null {
+  answer(received: ReportRequest, sender?: Sender): Report | null {
     const { verdicts, combined, snapshots } = this.#options;
-    const { self, network, config } = verdicts.known;
+    const { self, contacts, uplink, network, config } = verdicts.known;
     if (config === NO_CONFIG) return null;
     const request = this.sites.requestIn(received, self);
     const { relay, checks: requests } = request;
-    verdicts.run({ kind: 'asked', group: groupName(request.group), relay, requests });
+    const group = groupName(request.group);
+    verdicts.run({ kind: 'asked', group, relay, requests });
     const { nowMs, wallMs } = verdicts.known;
+    if (this.senders.isGenuine(request, sender)) verdicts.run({ kind: 'group-asked', group, timeMs: nowMs });
     const cursor = Math.max(request.cursor, nowMs - newsMs(config));
     const stays = combined.stays(wallMs);
-    const reached = request.site ? [] : relay.filter((one) => network.reaches(groupName(one), nowMs));
+    const reached = request.site ? [] : relay.filter((one) => contacts.reaches(groupName(one)));
+    const askedBy = request.site ? [] : contacts.requestAges(group === self.group);
+    const isShared = !uplink.isBeyond(group);
     const own = this.#own.write(request);
     const groups = this.sites.groupsFor(request);
     const written = new ReportWriter(verdicts.known, { ...request, cursor, relay: groups }).write();
@@ -96,13 +106,17 @@ export class ReportExchange {
       snapshotId: snapshots?.id,
       ...written,
       ...(request.isWhole && { unreached: this.unreached.write(written.monitors) }),
+      ...(request.isWhole && { keyHash: this.senders.keyHash, uplink: uplink.own }),
+      ...(isShared &&
+        network.beyondMs > NEVER && { beyondAgeMs: Math.max(0, Math.round(nowMs - network.beyondMs)) }),
+      ...(askedBy.length > 0 && { askedBy }),
       ...(own && { own }),
       ...(reached.length === 0 ? {} : { reached }),
       ...this.statuses.newsFor(request, wallMs),
       ...(stays.length === 0 ? {} : { stays }),
     } as const;
     const withCauses = this.#causes?.addToReport(report, request, wallMs) ?? report;
-    return this.sites.reportOut(withCauses, request, self, nowMs);
+    return this.sites.reportOut(withCauses, request, self);
   }
 
   /**
@@ -119,9 +133,8 @@ export class ReportExchange {
     const { verdicts, older, states, combined, snapshots, onStatuses } = this.#options;
     const { known } = verdicts;
     const report = this.sites.receive(group, received, sentMs);
-    for (const [site, ageMs] of report.askedBy ?? [])
-      if (this.sites.has(site))
-        verdicts.run({ kind: 'site-asked', site: groupName(site), timeMs: sentMs - ageMs });
+    for (const [asker, ageMs] of report.askedBy ?? [])
+      verdicts.run({ kind: 'group-asked', group: groupName(asker), timeMs: sentMs - ageMs });
     verdicts.run({ kind: 'responded', group, sentMs, arrivedMs });
 
     const { nowMs, wallMs } = known;
@@ -130,9 +143,13 @@ export class ReportExchange {
     if (report.stays !== undefined) combined.reviewMinimums(wallMs, readStays(report.stays));
 
     const [senderGroup = group, name = ''] = report.monitors[0] ?? [];
+    this.senders.reported(name, report.keyHash);
     const sender = known.observers.register(groupName(senderGroup), name);
     const clock = getOrCreate(this.#clocks, sender, () => new RemoteClock());
-    const reader = new ReceivedReport(known, report, clock.date(report.cursor, sentMs, arrivedMs));
+    const writtenMs = clock.date(report.cursor, sentMs, arrivedMs);
+    const reader = new ReceivedReport(known, report, writtenMs);
+    if (report.beyondAgeMs !== undefined)
+      verdicts.run({ kind: 'uplink-worked', group, timeMs: writtenMs - report.beyondAgeMs });
     verdicts.run({ kind: 'monitors', news: reader.news });
     this.unreached.read(reader.news, report.unreached);
 

@@ -88,7 +88,7 @@ export class Contacts {
   /** The chosen member stays while it answers. Otherwise each of the other members gets its turn. */
   #chooseCurrent(): void {
     this.current = this.#byLink.flatMap((members) => {
-      const newer = members.filter((one) => !this.#lacksRoute(one)).sort((a, b) => a.askedMs - b.askedMs);
+      const newer = members.filter((one) => !this.lacksRoute(one)).sort((a, b) => a.askedMs - b.askedMs);
       const chosen =
         newer.findLast(({ outcome }) => outcome === 'answered') ??
         newer.find((one) => one.isRunning) ??
@@ -97,7 +97,8 @@ export class Contacts {
     });
   }
 
-  #lacksRoute({ url }: Contact): boolean {
+  /** Returns true for an older monitor. */
+  lacksRoute({ url }: Contact): boolean {
     return this.#options.links.missing.has(url, SNAPSHOT_STATE_ROUTE);
   }
 
@@ -121,7 +122,7 @@ export class Contacts {
   #store(contact: Contact, state: SnapshotState, nowMs: number): void {
     if (state.id !== (contact.state ?? state).id) contact.changedMs = nowMs;
     const isRecent = nowMs < (contact.changedMs ?? Number.NEGATIVE_INFINITY) + this.#config.olderMoveMs;
-    const isMoving = this.#lacksRoute(contact) ? isRecent : state.isMoving;
+    const isMoving = this.lacksRoute(contact) ? isRecent : state.isMoving;
     contact.state = { ...state, isMoving, caches: undefined, endpoints: undefined };
     if (!isMoving) contact.provenId = state.id;
   }

@@ -231,10 +231,16 @@ export class SnapshotSync implements OtherSnapshots {
       : PAUSES_MS.calm;
   }
 
-  #startRequest({ state, outcome }: Contact): StateRequest {
+  #startRequest(contact: Contact): StateRequest {
+    const { state } = contact;
     const isOverdue = clock.now() >= (this.#behindSinceMs ?? Number.POSITIVE_INFINITY) + this.#fetchMs;
+    const ahead = this.#contacts.current.filter(
+      (one) => one.outcome === 'answered' && this.#isAhead(one.state),
+    );
+    // An older monitor gives the date and the caches in two responses, which may be from different snapshots.
+    const current = ahead.filter((one) => !this.#contacts.lacksRoute(one));
     const wantsCaches =
-      isOverdue && !this.#isFetchingCaches && outcome === 'answered' && this.#isAhead(state);
+      isOverdue && !this.#isFetchingCaches && (current.length > 0 ? current : ahead).includes(contact);
     this.#isFetchingCaches ||= wantsCaches;
     return {
       id: this.id,

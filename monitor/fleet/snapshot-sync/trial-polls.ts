@@ -15,7 +15,7 @@ import { AnswerQueue } from '../../pipeline/answer-queue.ts';
 import { parseResult } from '../../pipeline/parse-poll.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { EventLoopStalls } from '../../poll/event-loop-stalls.ts';
-import type { FetchOutcome } from '../../poll/exchange.ts';
+import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { type PollTarget, type Probe, planTarget } from '../../poll/poll-targets.ts';
 import { connectProbe } from '../../poll/probe-connection.ts';
 

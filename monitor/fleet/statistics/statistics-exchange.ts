@@ -2,6 +2,7 @@ import type { AssignmentDocument } from '../../../common/assignment/document.ts'
 import { requestProblem } from '../../../common/http/connections.ts';
 import { type CachegroupName, type CacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import { isSiteUrl } from '../../../common/sites/site-names.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { monotonicNow } from '../../../common/time.ts';
@@ -115,6 +116,11 @@ export class StatisticsExchange implements OtherMonitors {
     this.#document = document;
     this.#statIntervalMs = statIntervalMs;
     const targets = this.#options.links.all;
+    keepOnly(this.#awaitedMs, new Set(targets.map(({ name }) => name)));
+    keepOnly(
+      this.#problems,
+      new Set<string>(targets.flatMap(({ members }) => members.map(({ name }) => name))),
+    );
     for (const target of targets) if (this.#isStandby(target)) this.#awaitedMs.set(target.name, 0);
     this.#loop.apply(targets, options);
   }

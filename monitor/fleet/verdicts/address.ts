@@ -232,6 +232,12 @@ class TrackedAddress {
     );
   }
 
+  /** Forgets the groups that have left. A new one of the same name may be on no access list. */
+  keepGroups(groups: { has(group: GroupName): boolean }): void {
+    if (!this.#answeredGroups.every((one) => groups.has(one)))
+      this.#answeredGroups = this.#answeredGroups.filter((one) => groups.has(one));
+  }
+
   /** Makes an observation the last state, unless that has ended since. */
   keepLastState(one: Observation): void {
     this.#evidence.last = one.atMs > this.#endedMs ? one : null;

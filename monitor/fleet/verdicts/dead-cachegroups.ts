@@ -2,6 +2,7 @@ import { described } from '../../health/findings.ts';
 import { DOWN } from '../../health/verdict.ts';
 import type { Address } from './address.ts';
 import { isAnswer, isServing, NEVER, type Observation } from './observation.ts';
+import type { ObservedCaches } from './observed-caches.ts';
 import { isFailingOn, type Observers } from './observers.ts';
 
 /** This many caches stand for their cachegroup. */
@@ -16,6 +17,14 @@ export class DeadCachegroups {
 
   constructor(observers: Observers) {
     this.#observers = observers;
+  }
+
+  /** Forgets the cachegroups that have lost one of these caches, or have left the CDN. */
+  keepOnly(caches: ObservedCaches): void {
+    const isCurrent = (one: Address, path: string): boolean =>
+      one.path === path && caches.find(one.cache.name, one.family) === one;
+    for (const [path, deaths] of this.#deaths)
+      if (![...deaths.keys()].every((one) => isCurrent(one, path))) this.#deaths.delete(path);
   }
 
   /** Notes that a failure has taken a healthy cache down. */

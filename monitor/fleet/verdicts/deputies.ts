@@ -39,10 +39,15 @@ export class Deputies {
 
   /** Returns the monitors that do not poll a cache, the best deputy first. */
   candidates(address: Address): readonly Observer[] {
-    const { observations } = address;
-    return this.#rankedFor(address).filter(
-      (monitor) => !observations.some(({ observer, isScheduled }) => isScheduled && observer === monitor),
-    );
+    const { observations, cache } = address;
+    const ranked = this.#rankedFor(address);
+    if (hasPoller(address))
+      return ranked.filter(
+        (one) => !observations.some(({ observer, isScheduled }) => isScheduled && observer === one),
+      );
+    // Its poller is gone, and the cache's own firewall may admit only the rest of that group.
+    const member = ranked.find((one) => this.#known.isOwner(one, cache));
+    return member === undefined ? ranked : [member, ...ranked.filter((one) => one !== member)];
   }
 
   /** Returns true for the one member of each group that keeps probing a failing cachegroup. */

@@ -1,7 +1,9 @@
-import type { GroupName } from '../../../common/ids.ts';
+import { type GroupName, groupName } from '../../../common/ids.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { Address, ObservedCache } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
+import { isInService } from './live-cachegroups.ts';
 import type { Input, Observed, ObserverNews, Summarized } from './messages.ts';
 import { NEVER, type Observer } from './observation.ts';
 import type { Reviews } from './reviews.ts';
@@ -12,7 +14,7 @@ export class FleetNews {
   readonly #known: Knowledge;
   readonly #reviews: Reviews;
   /** The time until which another monitor relies on this one for news of each third group. */
-  readonly #relayedUntilMs = new Map<string, number>();
+  readonly #relayedUntilMs = new Map<GroupName, number>();
   /** The latest news of each monitor, and the end of the last gap in its news. */
   readonly #arrivals = new WeakMap<Observer, Record<'heardMs' | 'arrivedMs' | 'returnedMs', number>>();
 
@@ -21,11 +23,15 @@ export class FleetNews {
     this.#reviews = reviews;
   }
 
+  /** Forgets the groups that have left. */
+  configure(): void {
+    keepOnly(this.#relayedUntilMs, this.#known.config.groups);
+  }
+
   recordRequest(group: GroupName, relay: readonly string[], wanted: readonly OpinionRequest[]): void {
-    const { observers, network, requests, config, effects, nowMs } = this.#known;
-    if (group !== config.group && observers.knowsGroup(group)) network.groupAsked(group, nowMs);
-    for (const one of relay)
-      if (observers.knowsGroup(one)) this.#relayedUntilMs.set(one, nowMs + newsMs(config));
+    const { requests, config, effects, nowMs } = this.#known;
+    for (const one of relay.map(groupName))
+      if (config.groups.has(one)) this.#relayedUntilMs.set(one, nowMs + newsMs(config));
     if (requests.receive(group, wanted)) effects.push({ kind: 'ask', groups: new Set([group]) });
   }
 
@@ -47,6 +53,7 @@ export class FleetNews {
     const { self, caches, effects, nowMs } = this.#known;
     const isFirstHand = news.kind === 'observed';
     const due = new Set(isFirstHand ? news.caches : undefined);
+    if (isFirstHand) this.#recordOlderAnswer(news.observations);
     let isNews = false;
     const store = (
       cache: ObservedCache,
@@ -83,9 +90,26 @@ export class FleetNews {
     if (changes.size > 0 && [...caches.doubts].some(isNews)) effects.push({ kind: 'notify' });
   }
 
+  /**
+   * Older monitors do not report when a cache has responded, but a cache that they have up has. That counts only where
+   * firewalls keep this monitor from it, and not before its first response. Otherwise its own network may be at fault.
+   */
+  #recordOlderAnswer(observations: readonly Observed[]): void {
+    const { network, uplink, self } = this.#known;
+    const isHidden = (cache: ObservedCache): boolean =>
+      isInService(cache) && uplink.distanceOf(cache.cachegroup) === null;
+    const answer = observations.find(
+      ({ caches, observation: { isVerdict, result, observer } }) =>
+        isVerdict && result === 'healthy' && observer.group !== self.group && caches.some(isHidden),
+    )?.observation;
+    if (answer === undefined || network.respondedMs === NEVER) return;
+    network.cachesReached(answer.atMs);
+    network.cacheRespondedElsewhere(answer.atMs);
+  }
+
   #recordArrival(monitor: Observer): void {
-    const { network, config, nowMs } = this.#known;
-    const { group, heardMs, respondedMs } = monitor;
+    const { network, contacts, config, nowMs } = this.#known;
+    const { heardMs, respondedMs } = monitor;
     let last = this.#arrivals.get(monitor) ?? { heardMs: NEVER, arrivedMs: NEVER, returnedMs: NEVER };
     // The same news seems a little younger or older over another route.
     if (heardMs > last.heardMs + JITTER_MS) {
@@ -95,8 +119,7 @@ export class FleetNews {
       this.#arrivals.set(monitor, last);
     }
     // A cache's response from a time without news says nothing about this monitor's network.
-    if (respondedMs >= last.returnedMs - network.roundTripMs)
-      network.cacheRespondedElsewhere(group, respondedMs);
+    if (respondedMs >= last.returnedMs - contacts.roundTripMs) network.cacheRespondedElsewhere(respondedMs);
   }
 
   /** Another site may ask this monitor for the news of any group here. */

@@ -10,7 +10,6 @@ import type { Response } from '../../pipeline/poll-review.ts';
 import type { Address, CachePolling, ObservedCache } from './address.ts';
 import type { Observation, Observer, Path } from './observation.ts';
 import type { WantedOpinion } from './opinion-queue.ts';
-import type { PollEnd } from './own-network.ts';
 import type { ProbeTarget, VerdictsConfig } from './verdicts-config.ts';
 
 export type Input = Readonly<
@@ -28,12 +27,16 @@ export type Input = Readonly<
   | { kind: 'opinion-polled'; address: Address; poll: ExtraPollResult | null }
   /** This monitor is about to ask for a report. */
   | { kind: 'asking' }
-  /** Another monitor asks for a report. */
+  /** Any client asks for a report in the name of a group. */
   | { kind: 'asked'; group: GroupName; relay: readonly string[]; requests: readonly OpinionRequest[] }
-  /** Another site has asked some other monitor of this one. */
-  | { kind: 'site-asked'; site: GroupName; timeMs: number }
+  /** Such a request was really from that group. It may have gone to another monitor of this group or site. */
+  | { kind: 'group-asked'; group: GroupName; timeMs: number }
+  /** The least round trip to a group so far, and what it says of its uplink. It precedes `responded`. */
+  | { kind: 'located'; group: GroupName; distanceMs: number; uplink: ReportedUplink | null }
   /** A member of a group has responded. Its first byte arrived at `arrivedMs`. */
   | { kind: 'responded'; group: GroupName; sentMs: number; arrivedMs: number }
+  /** Something beyond its uplink has answered a monitor of this group. */
+  | { kind: 'uplink-worked'; group: GroupName; timeMs: number }
   /** A member of a group has no report, because it has no snapshot or no assignment yet. */
   | { kind: 'starting'; group: GroupName }
   /** These monitors were running at this time, and have said nothing more about themselves. */
@@ -62,6 +65,8 @@ export type Effect = Readonly<
   | { kind: 'ask'; groups?: ReadonlySet<GroupName> }
   /** Tells other monitors to ask this one early. */
   | { kind: 'notify' }
+  /** Tells the person on call about a change that no verdict shows. */
+  | { kind: 'log'; level: 'warning' | 'info'; text: string }
   /** A message to the state machine itself. It arrives once the earlier effects have been carried out. */
   | { kind: 'step'; input: Input }
 >;
@@ -88,10 +93,28 @@ export interface ObserverNews
   readonly paths: readonly (readonly [key: string, path: Path])[];
 }
 
+/** What a group reports of its uplink. */
+export interface ReportedUplink {
+  /** The value of its key `uplink`. */
+  readonly name?: string | undefined;
+  /** The groups that share it. */
+  readonly sharedWith?: readonly string[] | undefined;
+}
+
 export interface SentProbe {
   readonly cache: ProbeTarget;
   readonly family: Family;
   readonly sentMs: number;
+  /** True if its path was failing at that time. */
+  readonly wasFailing: boolean;
+}
+
+/** How a poll of any kind has ended. */
+export interface PollEnd extends Pick<ParsedPoll, 'handshakeMs'> {
+  readonly response: Response;
+  readonly durationMs: number;
+  /** As `atMs` in `Observation`. */
+  readonly endMs: number;
 }
 
 export interface ExtraPollResult extends PollEnd {

@@ -77,10 +77,6 @@ export const NEVER = Number.NEGATIVE_INFINITY;
 
 export const isAnswer = ({ result }: Observation): boolean => result !== 'failed';
 
-/** Returns true for a scheduled poll, unless its monitor's own network may have caused its failure. */
-export const isReliablePoll = (one: Observation): boolean =>
-  one.isScheduled && (isAnswer(one) || one.isConfirmed);
-
 /** Returns true for a failed poll whose service URL has passed. */
 export const isServing = ({ result, verdict }: Observation): boolean =>
   result === 'failed' && isUnmeasured(verdict.cause);

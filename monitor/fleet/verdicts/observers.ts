@@ -18,8 +18,8 @@ export const hasAnswerSince = (monitor: Observer, path: string, sinceMs: number)
 /** The monitors that this one has heard of, and the cachegroups that each of them reaches. */
 export class Observers {
   readonly #known = new Map<string, Observer>();
-  /** The last answer that any monitor got, per path. */
-  readonly #answeredMs = new Map<string, number>();
+  /** The last answer that any monitor got, per path. It outlasts the monitor, but not its group. */
+  readonly #answers = new Map<string, { readonly timeMs: number; readonly group: GroupName }>();
   readonly #startingMs = new Map<GroupName, number>();
   /** The monitors that fail on each path. A path that all reach has no entry. */
   readonly #failing = new Map<string, Set<Observer>>();
@@ -44,10 +44,6 @@ export class Observers {
     return this.#startingMs.get(group) ?? NEVER;
   }
 
-  knowsGroup(group: string): boolean {
-    return [...this.#known.values()].some((monitor) => monitor.group === group);
-  }
-
   heardSince(sinceMs: number): Observer[] {
     return [...this.#known.values()].filter(({ heardMs }) => heardMs >= sinceMs);
   }
@@ -63,7 +59,7 @@ export class Observers {
     const failingMs = one == null ? null : choose(one, other ?? one);
     const isCurrent = answeredMs === news.answeredMs;
     paths.set(key, { answeredMs, failingMs, probeMs: (isCurrent && news.probeMs) || known.probeMs });
-    if (answeredMs > this.lastAnswerMs(key)) this.#answeredMs.set(key, answeredMs);
+    this.#noteAnswer(observer, key, answeredMs);
     if (known !== NO_PATH && (failingMs === null) === (known.failingMs === null)) return;
     getOrCreate(this.#changes, key, () => new Set()).add(observer);
     if (failingMs !== null) getOrCreate(this.#failing, key, () => new Set()).add(observer);
@@ -94,12 +90,12 @@ export class Observers {
 
   /** Returns the time of the last answer on a path to any monitor. */
   lastAnswerMs(key: string): number {
-    return this.#answeredMs.get(key) ?? NEVER;
+    return this.#answers.get(key)?.timeMs ?? NEVER;
   }
 
   /** Returns true if no monitor has ever had an answer on a path. */
   isUnreached(key: string): boolean {
-    return !this.#answeredMs.has(key);
+    return !this.#answers.has(key);
   }
 
   /** Returns true if a monitor fails on a path, and another has had an answer since that began. */
@@ -125,18 +121,30 @@ export class Observers {
     return [...lost].filter((cachegroup) => !reached.has(cachegroup)).sort();
   }
 
-  /** Forgets monitors that have been silent for long, and cachegroups that have left the CDN. */
-  prune(cachegroups: { has(cachegroup: CachegroupName): boolean }, nowMs: number): void {
+  /** Forgets the groups and cachegroups that have left the CDN, and monitors that have been silent for long. */
+  prune(
+    groups: { has(group: GroupName): boolean },
+    cachegroups: { has(cachegroup: CachegroupName): boolean },
+    nowMs: number,
+  ): void {
     const wanted = { has: (key: string) => cachegroups.has(cachegroupOf(key)) };
-    keepOnly(this.#answeredMs, wanted);
+    for (const [key, { group }] of this.#answers)
+      if (!wanted.has(key) || !groups.has(group)) this.#answers.delete(key);
     keepOnly(this.#failing, wanted);
     keepOnly(this.#changedMs, wanted);
+    keepOnly(this.#startingMs, groups);
     for (const [name, observer] of this.#known) {
       keepOnly(observer.paths, wanted);
-      if (nowMs - observer.heardMs <= FORGET_MS) continue;
+      if (groups.has(observer.group))
+        for (const [key, { answeredMs }] of observer.paths) this.#noteAnswer(observer, key, answeredMs);
+      if (groups.has(observer.group) && nowMs - observer.heardMs <= FORGET_MS) continue;
       this.#known.delete(name);
       for (const key of observer.paths.keys()) this.#endFailure(observer, key);
     }
+  }
+
+  #noteAnswer({ group }: Observer, key: string, timeMs: number): void {
+    if (timeMs > this.lastAnswerMs(key)) this.#answers.set(key, { timeMs, group });
   }
 
   #endFailure(observer: Observer, key: string): void {

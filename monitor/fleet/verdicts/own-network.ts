@@ -1,76 +1,66 @@
+/** See "The own network" in docs/internals/distributed-mode.md. */
+
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
-import { type Response, reachedCache } from '../../pipeline/poll-review.ts';
+import { reachedCache } from '../../pipeline/poll-review.ts';
 import { PathTime } from '../../poll/path-time.ts';
 import { CatchUp } from './catch-up.ts';
 import { FAMILIES } from './families.ts';
+import { type GroupContacts, provenMs } from './group-contacts.ts';
+import { type LiveCachegroup, liveCachegroups } from './live-cachegroups.ts';
+import type { PollEnd } from './messages.ts';
+import { Moments } from './moments.ts';
 import { NEVER } from './observation.ts';
-import { hasAnswerSince, pathKey } from './observers.ts';
+import { pathKey } from './observers.ts';
 import type { Records } from './records.ts';
-import { FAR_MS, JITTER_MS, lateReportsMs, maxSilenceMs, threeReportsMs, twoReportsMs } from './timing.ts';
+import { maxSilenceMs, REQUEST_MS, twoReportsMs } from './timing.ts';
+import type { Uplink } from './uplink.ts';
 import type { VerdictsConfig } from './verdicts-config.ts';
 
-/** How a poll of any kind has ended. */
-export interface PollEnd {
-  readonly response: Response;
-  readonly durationMs: number;
-  /** As `atMs` in `Observation`. */
-  readonly endMs: number;
+type Known = Records & { readonly uplink: Uplink; readonly contacts: GroupContacts };
+
+/** Where distances do not show it, fewer than one in this many cachegroups are taken to be behind the uplink. */
+const ONE_IN = 3;
+
+interface Cachegroup {
+  readonly pathTime: PathTime;
+  readonly fastestPolls: RecentMinimum;
+  /** The responses of its caches, by the start of the poll, and the first one after their last gap. */
+  readonly responses: Moments;
+  steadyMs: number;
+  /** The moments at which one of its hosts refused a connection, or accepted one and sent nothing. */
+  readonly handshakes: Moments;
 }
 
-/** The recent moments at which something worked. */
-class Moments {
-  #times: number[] = [];
-  latestMs = NEVER;
-
-  add(timeMs: number): void {
-    // Thousands of polls a second need no entry each. The earlier moment proves more.
-    const lastMs = this.#times.at(-1) ?? NEVER;
-    this.latestMs = Math.max(this.latestMs, timeMs);
-    if (timeMs >= lastMs && timeMs - lastMs < 50) return;
-    if (this.#times.push(timeMs) > 2000) this.#times = this.#times.slice(1000);
-  }
-
-  hasAny(fromMs: number, untilMs: number): boolean {
-    return (
-      this.latestMs >= fromMs && this.#times.findLast((ms) => ms >= fromMs && ms <= untilMs) !== undefined
-    );
-  }
+/** The time in which the network has to have worked, for a failure to count. */
+export interface Window {
+  readonly fromMs: number;
+  /** The last request that has failed. */
+  readonly untilMs: number;
+  /** Like `fromMs`, for the whole cachegroup. Other monitors' answers count from then on. */
+  readonly silentMs: number;
 }
-
-/** Returns when the network worked. A request that has waited for it proves nothing about the time when it was sent. */
-const provenMs = (fastest: RecentMinimum, sentMs: number, arrivedMs: number): number =>
-  Math.max(sentMs, arrivedMs - fastest.addAt(arrivedMs, arrivedMs - sentMs) - JITTER_MS);
 
 /** Knows whether this monitor's own network worked at a given time, and when it is cut off from all caches. */
 export class OwnNetwork {
-  /** While there are other sites, they count in place of groups: the groups of one site share its uplink. */
-  sites: ReadonlySet<GroupName> = new Set();
   readonly catchUp = new CatchUp();
-  readonly #known: Records;
-  readonly #heardSites = new Set<GroupName>();
-  readonly #pathTimes = new Map<CachegroupName, PathTime>();
-  /** Responses of caches to this monitor, by the start of the poll. */
-  readonly #byCachegroup = new Map<CachegroupName, Moments>();
-  /** The cachegroups that have sent a usable answer. An HTTP error may come from a firewall on this side of the uplink. */
-  readonly #reached = new Set<CachegroupName>();
-  readonly #anyCache = new Moments();
+  readonly #known: Known;
+  readonly #cachegroups = new Map<CachegroupName, Cachegroup>();
   readonly #beyondUplink = new Moments();
-  /** Responses of caches to other groups. */
+  /** Responses of caches to this monitor, and to other groups. */
+  readonly #anyCache = new Moments();
   readonly #elsewhere = new Moments();
   /** Responses of other groups to this monitor. */
   readonly #anyGroup = new Moments();
-  readonly #roundTrips = new Map<GroupName, RecentMinimum>();
-  readonly #fastestPolls = new Map<CachegroupName, RecentMinimum>();
-  readonly #answeredMs = new Map<GroupName, number>();
-  /** The groups that may share this monitor's uplink. */
-  readonly #near = new Set<GroupName>();
-  readonly #askedMs = new Map<GroupName, number>();
   /** The last response of a cache to any monitor that is heard. */
   #reachedMs = NEVER;
+  /** The last time at which `reviewUplink` found the uplink lost. */
+  #lostMs = NEVER;
+  /** It is computed only on demand, and at most once per tick. */
+  #live: readonly LiveCachegroup[] | null = null;
 
-  constructor(known: Records) {
+  constructor(known: Known) {
     this.#known = known;
   }
 
@@ -82,55 +72,50 @@ export class OwnNetwork {
     if (wasConnected && isStricter) this.#reachedMs = nowMs;
   }
 
-  /** Gives each cachegroup of a new config its `PathTime`. */
-  followCachegroups(): void {
-    const { caches, surroundings } = this.#known;
-    keepOnly(this.#pathTimes, caches.byCachegroup);
-    for (const cachegroup of caches.byCachegroup.keys()) {
-      const toOwnerMs = (): number =>
-        Math.max(0, ...surroundings.ownersOf(cachegroup).map((owner) => this.roundTripTo(owner)));
-      getOrCreate(this.#pathTimes, cachegroup, () => new PathTime(toOwnerMs));
-    }
+  /** Forgets the cachegroups that have left the CDN. */
+  configure(): void {
+    const { caches, config } = this.#known;
+    const online = new Set(config.onlineCaches.map(({ cachegroup }) => cachegroup));
+    keepOnly(this.#cachegroups, { has: (one) => caches.byCachegroup.has(one) || online.has(one) });
+    this.reset();
+  }
+
+  /** Makes the next result use the latest answers of other monitors. */
+  reset(): void {
+    this.#live = null;
   }
 
   pathTo(name: CacheName): PathTime | undefined {
     const cache = this.#known.caches.get(name);
-    return cache && this.#pathTimes.get(cache.cachegroup);
+    return cache && this.#recordOf(cache.cachegroup).pathTime;
   }
 
-  /**
-   * Updates which sites should be heard. One that has never been is not running yet, unless this monitor cannot
-   * reach its caches either: then this site may be the one that is cut off.
-   */
-  reviewSites(): void {
-    const { self, observers, config } = this.#known;
-    const { others } = config.sites;
-    for (const { group } of observers.heardSince(0)) if (others.has(group)) this.#heardSites.add(group);
-    const reaches = (one: CachegroupName): boolean =>
-      FAMILIES.some((family) => hasAnswerSince(self, pathKey(family, one), NEVER));
-    const expected = [...others].filter(
-      ([group, share]) => this.#heardSites.has(group) || (share.length > 0 && !share.some(reaches)),
-    );
-    this.sites = new Set(expected.map(([group]) => group));
-  }
-
-  /** Records a poll or a probe, if the cache responded with any status. */
-  cachePolled(cachegroup: CachegroupName, { response, durationMs, endMs }: PollEnd, isUsable: boolean): void {
-    if (!reachedCache(response)) return;
-    if (isUsable) this.#reached.add(cachegroup);
+  /** Records what a poll or a probe says about the network. */
+  cachePolled(cachegroup: CachegroupName, poll: PollEnd, isUsable: boolean): void {
+    const { uplink, config, nowMs } = this.#known;
+    const { response, durationMs, endMs } = poll;
+    const record = this.#recordOf(cachegroup);
     const sentMs = endMs - durationMs;
-    const fastest = getOrCreate(this.#fastestPolls, cachegroup, () => new RecentMinimum());
-    // A partial response ends with the timeout of the other request.
-    const workedMs = response === 'partial' ? sentMs : provenMs(fastest, sentMs, endMs);
-    getOrCreate(this.#byCachegroup, cachegroup, () => new Moments()).add(workedMs);
-    this.#anyCache.add(workedMs);
-    if (this.#known.config.cachegroups.get(cachegroup)) this.#beyondUplink.add(workedMs);
-    this.cachesReached(this.#known.nowMs);
+    let workedMs = sentMs;
+    if (reachedCache(response)) {
+      if (isUsable) uplink.answered(cachegroup, poll);
+      // A partial response ends with the timeout of the other request.
+      if (response !== 'partial') workedMs = provenMs(record.fastestPolls, sentMs, endMs);
+      if (workedMs - record.responses.latestMs > maxSilenceMs(config)) record.steadyMs = workedMs;
+      record.responses.add(workedMs);
+      this.#anyCache.add(workedMs);
+      this.cachesReached(nowMs);
+    } else if (uplink.isFromHost(cachegroup, poll)) {
+      if (response === 'refused') workedMs = endMs;
+      record.handshakes.add(workedMs);
+    } else return;
+    // An HTTP error may come from a firewall on this side of the uplink.
+    if ((isUsable || response !== 'some') && uplink.isFar(cachegroup)) this.#beyondUplink.add(workedMs);
   }
 
   /** Records that a cache responded to a monitor of another group. */
-  cacheRespondedElsewhere(group: GroupName, sentMs: number): void {
-    if (this.isOutside(group) && sentMs > this.#elsewhere.latestMs) this.#elsewhere.add(sentMs);
+  cacheRespondedElsewhere(sentMs: number): void {
+    if (sentMs > this.#elsewhere.latestMs) this.#elsewhere.add(sentMs);
   }
 
   /** Records that some monitor reached a cache at this time. */
@@ -143,116 +128,75 @@ export class OwnNetwork {
 
   /** Records a response of another group, whose first byte arrived at `arrivedMs`. */
   groupResponded(group: GroupName, sentMs: number, arrivedMs: number): void {
-    if (group === this.#known.self.group) return;
-    const workedMs = provenMs(
-      getOrCreate(this.#roundTrips, group, () => new RecentMinimum()),
-      sentMs,
-      arrivedMs,
+    const { contacts, uplink } = this.#known;
+    const workedMs = contacts.responded(group, sentMs, arrivedMs);
+    if (workedMs === null) return;
+    this.#anyGroup.add(workedMs);
+    if (uplink.isBeyond(group)) this.#beyondUplink.add(workedMs);
+  }
+
+  /** Records that something beyond the uplink has answered a monitor that shares it. */
+  uplinkWorked(timeMs: number): void {
+    if (timeMs > this.beyondMs) this.#beyondUplink.add(timeMs);
+  }
+
+  /** The last time at which something beyond the uplink answered. */
+  get beyondMs(): number {
+    return this.#beyondUplink.latestMs;
+  }
+
+  /** The start of the last poll to which any cache responded. */
+  get respondedMs(): number {
+    return this.#anyCache.latestMs;
+  }
+
+  /** Returns true if the failure of a cache counts, because its cachegroup or something beyond the uplink answered. */
+  worked(cachegroup: CachegroupName, { fromMs, untilMs, silentMs }: Window): boolean {
+    const had = (moments: Moments): boolean => moments.hasAny(fromMs, untilMs);
+    const { responses, steadyMs, handshakes } = this.#recordOf(cachegroup);
+    if (had(responses)) return true;
+    // If no cache responds at all, a bad rollout of the monitors is likelier than the death of the CDN.
+    if (!had(this.#anyCache) && !(had(this.#anyGroup) && had(this.#elsewhere))) return false;
+    if (had(handshakes) || had(this.#beyondUplink)) return true;
+    const missedMs = Math.min(silentMs, responses.latestMs + this.#known.config.intervalMs);
+    const guessedMs = this.#guessedMs(this.#sample(had(this.#anyGroup), missedMs));
+    // The answers after the uplink's return must not confirm the failures from before.
+    if (guessedMs >= silentMs && untilMs > this.#lostMs) return true;
+    // A cachegroup that has gone on answering without the uplink does not need it.
+    const lostMs = Math.max(guessedMs, this.beyondMs, steadyMs);
+    return responses.latestMs - lostMs > maxSilenceMs(this.#known.config);
+  }
+
+  /** Returns the cachegroups that keep their last states because the uplink seems lost. Normally there are none. */
+  reviewUplink(): readonly LiveCachegroup[] {
+    const { caches, nowMs } = this.#known;
+    const { beyondMs } = this;
+    const isUnexplained = [...caches.doubts].some(
+      ({ decision, doubtMs }) => decision.row === 'unknown' && (doubtMs ?? NEVER) > beyondMs,
     );
-    if (arrivedMs - sentMs < FAR_MS) this.#near.add(group);
-    this.#answeredMs.set(group, Math.max(sentMs, this.lastAnsweredMs(group)));
-    if (this.isOutside(group)) this.#anyGroup.add(workedMs);
+    if (!isUnexplained) return [];
+    const sample = this.#sample(!this.hearsNoGroup);
+    const workedMs = Math.max(beyondMs, this.#guessedMs(sample));
+    const silent = this.#liveCachegroups().filter(({ silentMs }) => (silentMs ?? NEVER) > workedMs);
+    const left = sample?.filter((one) => !silent.includes(one)) ?? [];
+    if (left.length > 0 && ONE_IN * left.length >= (sample?.length ?? 0)) return [];
+    if (silent.length > 0) this.#lostMs = nowMs;
+    // A proof may still be on its way.
+    return silent.filter(({ silentMs }) => nowMs - (silentMs ?? nowMs) >= REQUEST_MS);
   }
 
-  /** Returns true if a group has responded to the latest regular request. */
-  reaches(group: GroupName, nowMs: number): boolean {
-    return (
-      nowMs - this.lastAnsweredMs(group) < lateReportsMs(this.#known.config, 1) + this.roundTripTo(group)
-    );
-  }
-
-  /** Returns the start of the last request that a group has answered. */
-  lastAnsweredMs(group: GroupName): number {
-    return this.#answeredMs.get(group) ?? NEVER;
-  }
-
-  /** Records a request from another group. */
-  groupAsked(group: GroupName, timeMs: number): void {
-    this.#askedMs.set(group, Math.max(timeMs, this.lastAskedMs(group)));
-  }
-
-  /** Returns true if a group has stopped sending requests. Those of a site may go to another monitor first. */
-  isDeaf(group: GroupName, nowMs: number, stretch = 1): boolean {
-    const limitMs = this.sites.has(group) ? threeReportsMs : twoReportsMs;
-    return nowMs - this.lastAskedMs(group) > stretch * limitMs(this.#known.config);
-  }
-
-  lastAskedMs(group: GroupName): number {
-    return this.#askedMs.get(group) ?? NEVER;
-  }
-
-  /** The round trip to the farthest group. */
-  get roundTripMs(): number {
-    const each = [...this.#roundTrips.values()].map(({ value }) => value ?? 0);
-    return each.length === 0 ? JITTER_MS : Math.max(...each);
-  }
-
-  /** Returns the round trip to a group, or 0 if it has never responded. */
-  roundTripTo(group: GroupName): number {
-    return this.#roundTrips.get(group)?.value ?? 0;
-  }
-
-  /** Returns the start of the last poll to which a cache responded, of one cachegroup or of any. */
-  respondedMs(cachegroup?: CachegroupName): number {
-    return (
-      (cachegroup === undefined ? this.#anyCache : this.#byCachegroup.get(cachegroup))?.latestMs ?? NEVER
-    );
-  }
-
-  /** The number of other sites, or of other groups if there are no sites. */
-  get others(): number {
-    return this.sites.size || this.#known.config.otherGroups;
-  }
-
-  /** Returns true if another site or a far group has responded since this time, or is the only one that could. */
-  trustsUplink(fromMs: number): boolean {
-    const isFar = (group: GroupName): boolean =>
-      this.sites.size > 0 ? this.sites.has(group) : !this.#near.has(group);
-    return [...this.#answeredMs].some(([group, ms]) => isFar(group) && (ms >= fromMs || this.others === 1));
-  }
-
-  /** Returns true if any cache of a cachegroup has responded between these times. */
-  responded(cachegroup: CachegroupName, fromMs: number, untilMs: number): boolean {
-    return this.#byCachegroup.get(cachegroup)?.hasAny(fromMs, untilMs) ?? false;
-  }
-
-  /** Returns true if a failure in a cachegroup between these times cannot be blamed on this monitor's network. */
-  worked(cachegroup: CachegroupName, fromMs: number, untilMs: number, nowMs: number): boolean {
-    const had = (moments?: Moments): boolean => moments?.hasAny(fromMs, untilMs) ?? false;
-    if (this.responded(cachegroup, fromMs, untilMs)) return true;
-    if (had(this.#anyGroup)) return had(this.#anyCache) || had(this.#elsewhere);
-    return had(this.#anyCache) && (this.isAlone(nowMs) || this.#reachedMost(cachegroup, had));
-  }
-
-  /** Returns true if the network, which `worked` before this time, has not failed again. */
-  hasWorkedSince(cachegroup: CachegroupName, fromMs: number, nowMs: number): boolean {
-    return this.#beyondUplink.latestMs >= fromMs || this.worked(cachegroup, fromMs, nowMs, nowMs);
-  }
-
-  /** Returns true if no other group has responded lately, so that only caches can show that the network works. */
-  hearsNoGroup(nowMs: number): boolean {
-    return this.others > 0 && nowMs - this.#anyGroup.latestMs > twoReportsMs(this.#known.config);
-  }
-
-  /** Returns true if most of the cachegroups that this monitor used to reach have responded, and not just near ones. */
-  #reachedMost(failing: CachegroupName, had: (moments?: Moments) => boolean): boolean {
-    const { cachegroups } = this.#known.config;
-    const isFar = (one: CachegroupName): boolean => cachegroups.get(one) === true;
-    const isUsual = (one: CachegroupName): boolean => !isFar(one) || this.#reached.has(one);
-    const expected = [...cachegroups.keys()].filter((one) => isUsual(one) || !isUsual(failing));
-    const responding = expected.filter((one) => had(this.#byCachegroup.get(one)));
-    return 2 * responding.length > expected.length && (responding.some(isFar) || !expected.some(isFar));
+  /** True if no other group has responded lately, so that only caches can show that the network works. */
+  get hearsNoGroup(): boolean {
+    const { uplink, config, nowMs } = this.#known;
+    return uplink.expected.length > 0 && nowMs - this.#anyGroup.latestMs > twoReportsMs(config);
   }
 
   /**
-   * Returns true if there is no other group, or just one that is silent in both directions. A group that hears
-   * neither of two others is probably cut off itself, as is one whose neighbour still polls it.
+   * Returns true if the silence of these groups points to this monitor's network: no single fault explains it, or
+   * one of them still sends requests. A single place that is silent in both directions has probably died.
    */
-  isAlone(nowMs: number): boolean {
-    const { others } = this;
-    if (others !== 1) return others === 0;
-    const isAsked = [...this.#askedMs.keys()].some((one) => this.isOutside(one) && !this.isDeaf(one, nowMs));
-    return !isAsked && this.hearsNoGroup(nowMs);
+  suggestsCutOff(silent: readonly GroupName[], faults = this.#known.uplink.count(silent)): boolean {
+    return faults > 1 || silent.some((group) => !this.#known.contacts.isDeaf(group));
   }
 
   /** Returns why this monitor must not serve verdicts now, or null if it may. */
@@ -265,19 +209,70 @@ export class OwnNetwork {
     );
   }
 
-  /** Returns true if this monitor should poll some cache now, so that it does not count as cut off. */
-  isQuiet(nowMs: number): boolean {
-    return nowMs - this.#reachedMs > maxSilenceMs(this.#known.config) / 2;
+  /** True if this monitor should poll some cache now, so that it does not count as cut off. */
+  get isQuiet(): boolean {
+    const { config, nowMs } = this.#known;
+    return nowMs - this.#reachedMs > maxSilenceMs(config) / 2;
   }
 
-  /** Returns true if another group is one of the `others`. */
-  isOutside(group: GroupName): boolean {
-    return this.sites.size === 0 || this.sites.has(group);
+  /**
+   * Returns the cachegroups that stand for what is beyond the uplink, where distances show too little of that. Null
+   * means that the CDN is too small for a sample, so any cache will do.
+   *
+   * @param missedMs the time from which the failing cachegroup should have answered
+   */
+  #sample(hasGroupResponded: boolean, missedMs = NEVER): readonly LiveCachegroup[] | null {
+    const { uplink, observers, surroundings, self } = this.#known;
+    const isOwnedBy = (groups: readonly GroupName[], { name }: LiveCachegroup): boolean =>
+      surroundings.ownersOf(name).some((owner) => groups.includes(owner));
+    // A cachegroup of unknown distance may be far if it is silent too, or answered this monitor before its restart.
+    const isFar = ({ name, answeredMs, silentMs }: LiveCachegroup): boolean =>
+      uplink.isFar(name) ??
+      (silentMs !== null ||
+        answeredMs < missedMs ||
+        FAMILIES.some((family) => observers.hasReached(self, pathKey(family, name))));
+    const beyond = uplink.expected.filter((group) => uplink.isBeyond(group));
+    const here = this.#liveCachegroups().filter((one) => !isOwnedBy(beyond, one));
+    const near = here.filter((one) => !isFar(one));
+    const places = uplink.count(beyond) + here.length - near.length;
+    if (this.suggestsCutOff(beyond, places)) return [];
+    if (hasGroupResponded || !this.suggestsCutOff(uplink.expected)) return near.length > ONE_IN ? near : null;
+    return near.filter((one) => !isOwnedBy([self.group], one));
+  }
+
+  /** Returns the latest time since which a third of a sample has answered some monitor. */
+  #guessedMs(sample: readonly LiveCachegroup[] | null): number {
+    if (sample === null) return Number.POSITIVE_INFINITY;
+    return sample[Math.ceil(sample.length / ONE_IN) - 1]?.answeredMs ?? NEVER;
+  }
+
+  #liveCachegroups(): readonly LiveCachegroup[] {
+    this.#live ??= liveCachegroups(this.#known);
+    return this.#live;
+  }
+
+  #recordOf(cachegroup: CachegroupName): Cachegroup {
+    return this.#cachegroups.get(cachegroup) ?? this.#addCachegroup(cachegroup);
+  }
+
+  #addCachegroup(cachegroup: CachegroupName): Cachegroup {
+    const { surroundings, contacts } = this.#known;
+    const toOwnerMs = (): number =>
+      Math.max(0, ...surroundings.ownersOf(cachegroup).map((owner) => contacts.roundTripTo(owner)));
+    return getOrCreate(this.#cachegroups, cachegroup, () => ({
+      pathTime: new PathTime(toOwnerMs),
+      fastestPolls: new RecentMinimum(),
+      responses: new Moments(),
+      steadyMs: NEVER,
+      handshakes: new Moments(),
+    }));
   }
 
   #silenceReason(nowMs: number): string | null {
+    const { config } = this.#known;
     const silenceMs = nowMs - this.#reachedMs;
-    if (!this.#known.config.usesNetwork || silenceMs <= maxSilenceMs(this.#known.config)) return null;
+    // Once all caches are drained, their statuses are all that routers need.
+    if (!config.usesNetwork || !config.hasCachesInService || silenceMs <= maxSilenceMs(config)) return null;
     const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';
     return `no cache has answered ${since}: either all are down, or this monitor is cut off from the caches`;
   }

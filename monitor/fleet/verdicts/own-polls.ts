@@ -7,12 +7,12 @@ import { lacksResponse, type Response } from '../../pipeline/poll-review.ts';
 import type { Address } from './address.ts';
 import { showsReach } from './cache-reach.ts';
 import type { Knowledge } from './knowledge.ts';
+import type { PollEnd } from './messages.ts';
 import { isAnswer, NEVER, type Observation } from './observation.ts';
 import type { OpinionQueue } from './opinion-queue.ts';
-import type { PollEnd } from './own-network.ts';
 import { scheduledResult } from './poll-results.ts';
 import type { Probes } from './probes.ts';
-import { networkToleranceMs, roundMs } from './timing.ts';
+import { JITTER_MS, maxSilenceMs, networkToleranceMs, refutingMs, roundMs } from './timing.ts';
 
 /** A finished poll by this monitor, scheduled or as a deputy. */
 type OwnPoll = PollEnd &
@@ -24,8 +24,6 @@ type Draft = Omit<Observation, 'observer' | 'sequence' | 'changedMs'>;
 interface Failures {
   /** The time at which the first one was overdue. */
   readonly sinceMs: number;
-  /** True if the path to the cachegroup was lost at the latest failure. */
-  isPathLost: boolean;
   /** The number of failed polls that are needed. One from far away may only have lost its packets. */
   readonly needed: number;
   count: number;
@@ -46,8 +44,8 @@ const URGENT_FAILURES = 2;
 /**
  * Turns this monitor's polls into observations. A failure is confirmed if the monitor's network worked after the
  * cache fell silent, and a request that was sent no earlier failed too. So neither the start nor the end of an
- * outage confirms one. After an outage the network must also work after that request, because it may have
- * returned only for a moment.
+ * outage confirms one. After an outage the network must also work in the second half of that request or later,
+ * because it may have returned only for a moment.
  */
 export class OwnPolls {
   readonly #known: Knowledge;
@@ -58,7 +56,7 @@ export class OwnPolls {
   readonly #unconfirmed = new Map<Address, number>();
   /** The answers of caches that have had too few polls here. */
   readonly #early = new WeakMap<Address, Draft>();
-  #isAlone = false;
+  #isCutOff = false;
   #pollersRevision = 0;
 
   constructor(known: Knowledge, probes: Probes, queue: OpinionQueue) {
@@ -104,7 +102,12 @@ export class OwnPolls {
     const address = caches.find(poll.cache, poll.family);
     if (address === undefined) return;
     const isUsable = poll.outcome.kind === 'sample';
-    const end = { response, durationMs: poll.durationMs, endMs: poll.monotonicMs };
+    const end = {
+      response,
+      durationMs: poll.durationMs,
+      endMs: poll.monotonicMs,
+      handshakeMs: poll.handshakeMs,
+    };
     this.recordResponse(address, end, isUsable);
     if (showsReach(address.cache.state.monitored, poll)) caches.reached.add(address);
     const result = scheduledResult(address, poll, config);
@@ -183,29 +186,30 @@ export class OwnPolls {
 
   /** Confirms the failures whose proof has arrived since they ended. */
   tick(): void {
-    const { caches, network, nowMs } = this.#known;
+    const { caches, network, uplink, nowMs } = this.#known;
     this.#retractPolls();
     for (const [address, untilMs] of this.#unconfirmed) {
       if (nowMs > untilMs) this.#unconfirmed.delete(address);
       else this.#confirmLater(address, nowMs);
     }
-    // A monitor that has just lost its only neighbour needs less proof.
-    const wasAlone = this.#isAlone;
-    this.#isAlone = network.isAlone(nowMs);
-    if (this.#isAlone && !wasAlone) for (const address of caches.doubts) this.#confirmLater(address, nowMs);
+    // Once the only other group has stopped asking, less proof is needed.
+    const wasCutOff = this.#isCutOff;
+    this.#isCutOff = network.suggestsCutOff(uplink.expected);
+    if (wasCutOff && !this.#isCutOff) for (const address of caches.doubts) this.#confirmLater(address, nowMs);
   }
 
-  #failed(address: Address, { response, durationMs, isScheduled }: OwnPoll, nowMs: number): Failures {
+  #failed(address: Address, { response, durationMs, endMs, isScheduled }: OwnPoll, nowMs: number): Failures {
     const { self, observers } = this.#known;
     const { cache, path } = address;
-    const startMs = nowMs - durationMs;
+    // After a stall, `nowMs - durationMs` would date a request from an outage after its end.
+    const startMs = endMs - durationMs;
     const failures = this.#continueFailures(address, startMs);
     const wasConfirmed = failures.isConfirmed;
-    failures.isPathLost = observers.hasLost(self, path);
     failures.count++;
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
     failures.latestMs = nowMs;
     if (!lacksResponse(response)) failures.isConfirmed = true;
+    else if (wasConfirmed && this.#needsNewProof(address)) failures.isConfirmed = false;
     const isUrgent = !this.#confirm(address, failures, nowMs) && failures.count <= URGENT_FAILURES;
     const needsProof = isUrgent || (failures.hadNetwork && !failures.isConfirmed);
     if (needsProof) this.#unconfirmed.set(address, nowMs + cache.timeoutMs);
@@ -237,6 +241,15 @@ export class OwnPolls {
     return failures;
   }
 
+  /** With `pessimistic` a failure overrules answers, so its proof must not outlast an outage of this monitor. */
+  #needsNewProof({ cache }: Address): boolean {
+    const { network, config, stretch, nowMs } = this.#known;
+    if (config.protocol !== 'pessimistic') return false;
+    if (network.cutOffReason(nowMs) !== null) return true;
+    const fromMs = nowMs - stretch * maxSilenceMs(config);
+    return !network.worked(cache.cachegroup, { fromMs, untilMs: nowMs, silentMs: fromMs });
+  }
+
   #confirmLater(address: Address, nowMs: number): void {
     const { own } = address;
     const failures = this.#failures.get(address);
@@ -255,7 +268,7 @@ export class OwnPolls {
   #confirm(address: Address, failures: Failures, nowMs: number): boolean {
     if (failures.isConfirmed || failures.count < failures.needed) return failures.isConfirmed;
     const { cachegroup, timeoutMs, addresses } = address.cache;
-    const { network, blindness, config, self } = this.#known;
+    const { network, config, self } = this.#known;
     // A later failure over the other IP family serves as the second request.
     const both = addresses.map((one) => this.#failures.get(one)).filter((one) => one !== undefined);
     const attemptMs = Math.max(
@@ -266,35 +279,39 @@ export class OwnPolls {
       failures.sinceMs,
       ...both.filter(({ count }) => count <= URGENT_FAILURES).map((one) => one.sinceMs),
     );
-    const fromMs = Math.max(
-      sinceMs - networkToleranceMs(timeoutMs),
-      attemptMs - timeoutMs - config.intervalMs,
-    );
     const silentMs = Math.min(sinceMs, self.paths.get(address.path)?.failingMs ?? sinceMs);
-    failures.hadNetwork =
-      network.responded(cachegroup, fromMs, attemptMs) ||
-      (network.worked(cachegroup, fromMs, attemptMs, nowMs) &&
-        blindness.hadUplink(silentMs - networkToleranceMs(timeoutMs), attemptMs));
+    const from = (ms: number): number =>
+      Math.max(ms - networkToleranceMs(timeoutMs), attemptMs - timeoutMs - config.intervalMs);
+    const isUrgent = failures.count <= URGENT_FAILURES;
+    // The end of an outage is known only to within the jitter.
+    const untilMs = isUrgent ? attemptMs : attemptMs - JITTER_MS;
+    const halfwayMs = (attemptMs + failures.latestMs) / 2;
+    failures.hadNetwork = network.worked(cachegroup, {
+      fromMs: from(sinceMs),
+      untilMs,
+      silentMs: from(silentMs),
+    });
     failures.isConfirmed =
       failures.hadNetwork &&
-      (failures.count <= URGENT_FAILURES || network.hasWorkedSince(cachegroup, attemptMs, nowMs));
+      (isUrgent || network.worked(cachegroup, { fromMs: halfwayMs, untilMs: nowMs, silentMs: halfwayMs }));
     return failures.isConfirmed;
   }
 
-  /** Continues the failures of an address, unless this monitor has not polled it for a while, or its path is back. */
+  /** Continues the failures of an address, unless this monitor has not polled it for a while, or they are outdated. */
   #continueFailures(address: Address, startMs: number): Failures {
-    const { nowMs, config, stretch, observers, self } = this.#known;
+    const { nowMs, config, stretch } = this.#known;
+    const { cache, answeredMs, observations } = address;
     const known = this.#failures.get(address);
-    const maxGapMs = roundMs(config, address.cache.addresses.length + 0.5) * stretch;
-    // The answers that others got while the path was lost must not refute the failures after its return.
-    const isPathBack =
-      known?.isPathLost === true &&
-      address.answeredMs > known.sinceMs &&
-      !observers.hasLost(self, address.path);
-    if (known !== undefined && startMs - known.latestMs < maxGapMs && !isPathBack) return known;
+    const maxGapMs = roundMs(config, cache.addresses.length + 0.5) * stretch;
+    // Answers to other monitors refute failures that began earlier. Once those answers end, new failures must count.
+    const isOutdated =
+      answeredMs > (known?.sinceMs ?? NEVER) &&
+      nowMs - answeredMs > refutingMs(config, cache.addresses.length, cache.timeoutMs) &&
+      !observations.some(isAnswer);
+    if (known !== undefined && startMs - known.latestMs < maxGapMs && !isOutdated) return known;
     const needed = address.cache.state.monitored.isFar ? 2 : 1;
     const times = { sinceMs: nowMs, retriedMs: NEVER, attemptMs: NEVER, latestMs: nowMs };
-    const failures = { ...times, needed, count: 0, hadNetwork: false, isConfirmed: false, isPathLost: false };
+    const failures = { ...times, needed, count: 0, hadNetwork: false, isConfirmed: false };
     this.#failures.set(address, failures);
     return failures;
   }

@@ -9,21 +9,19 @@ import { isUpOver } from '../../health/family-events.ts';
 import { described } from '../../health/findings.ts';
 import { isActive, isEjected } from '../../health/hold.ts';
 import { lastEvaluation } from '../../health/local-polls.ts';
-import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { withOverload } from '../../health/overload.ts';
 import { shortError } from '../../health/parse-status-text.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { mayBeFull } from '../../health/rough-rates.ts';
 import { UNMEASURED } from '../../health/status-text.ts';
 import {
   checkPoll,
   isGood,
   judge,
   type PollEvaluation,
-  passesAllChecks,
   type Verdict,
   verdictAfter,
 } from '../../health/verdict.ts';
-import type { Vitals } from '../../health/vitals.ts';
 import type { Address } from './address.ts';
 import type { Observation } from './observation.ts';
 
@@ -59,26 +57,10 @@ export function scheduledResult(
 
 function missingMeasurements({ monitored, polls }: CacheState, hasStatPolls: boolean): Observation['lacks'] {
   const lacks: Measurement[] = [];
-  if (mayBeFull(monitored, polls.health.vitals ?? polls.stat.vitals)) lacks.push('rates');
+  if (mayBeFull(monitored, polls)) lacks.push('rates');
   if (hasStatPolls && monitored.rawThresholds.length > 0 && !polls.stat.isAnswering && !polls.lacksStatPolls)
     lacks.push('statistics');
   return lacks.length === 0 ? undefined : lacks;
-}
-
-/** Returns true if the rates are still so uncertain that the cache may be over a limit. */
-function mayBeFull(cache: MonitoredCache, vitals: Vitals | null): boolean {
-  if (vitals === null || vitals.interfaces.length === 0) return false;
-  const { uncertainty } = vitals.traffic;
-  if (uncertainty === 1) return false;
-  const highest = <One extends { kbpsOut: number }>(one: One): One => ({
-    ...one,
-    kbpsOut: Math.max(1, one.kbpsOut) * uncertainty,
-  });
-  const worst = { ...highest(vitals), interfaces: vitals.interfaces.map(highest) };
-  return !passesAllChecks(
-    { ...cache, status: 'REPORTED' },
-    { kind: 'vitals', vitals: worst, notAvailable: false, rawViolation: null, queryTimeMs: 0 },
-  );
 }
 
 /** A second opinion keeps the hold that the owner has reported. It leaves the other IP family as it is. */

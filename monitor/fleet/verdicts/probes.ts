@@ -18,6 +18,11 @@ export interface WantedProbe {
   readonly sinceMs: number;
 }
 
+const ANY = Symbol('any other cachegroup');
+const FAR = Symbol('any cachegroup beyond the uplink');
+
+type Scope = CachegroupName | typeof ANY | typeof FAR;
+
 /** After a failure, this many probes follow at the interval of health polls, each to another cache. */
 const QUICK_PROBES = 2;
 
@@ -34,8 +39,8 @@ export class Probes {
   readonly #known: Knowledge;
   /** The last probe of each path, and the number of failed ones in a row. */
   readonly #paths = new Map<string, { readonly startedMs: number; failures: number }>();
-  /** The last test of the network, per cachegroup. The key null stands for any other cachegroup. */
-  readonly #testedMs = new Map<CachegroupName | null, number>();
+  /** The last test of the network, per cachegroup. */
+  readonly #testedMs = new Map<Scope, number>();
   /** Each path goes through its caches in turn, so that one with a firewall cannot get all the probes. */
   readonly #nextIndexes = new Map<string, number>();
   #targets: readonly { key: string; family: Family; members: readonly ObservedCache[] }[] = [];
@@ -56,26 +61,30 @@ export class Probes {
     const paths = { has: (key: string) => byCachegroup.has(cachegroupOf(key)) };
     keepOnly(this.#paths, paths);
     keepOnly(this.#nextIndexes, paths);
+    keepOnly(this.#testedMs, { has: (one) => typeof one === 'symbol' || byCachegroup.has(one) });
   }
 
-  /** Probes each cachegroup from which this monitor has had no answer for half a minute. */
+  /** Probes a cachegroup every half minute, unless it is near and answers this monitor's polls. */
   tick(): void {
-    const { self, caches, network, config, stretch, nowMs } = this.#known;
+    const { self, caches, network, uplink, config, stretch, nowMs } = this.#known;
     const needsProof =
-      network.hearsNoGroup(nowMs) &&
+      network.hearsNoGroup &&
       [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
     let started = 0;
     for (const { key, family, members } of this.#targets) {
       const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
       const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
-      const isQuick = failingMs === null ? needsProof : failures <= QUICK_PROBES;
+      // Polls keep their connections, so only probes measure handshakes.
+      const distance = failingMs === null ? uplink.distanceOf(cachegroupOf(key)) : null;
+      const measures = distance === 'unsure' || distance === 'far';
+      const isQuick = failingMs === null ? needsProof || distance === 'unsure' : failures <= QUICK_PROBES;
       const dueMs = isQuick
         ? startedMs + stretch * config.intervalMs
-        : Math.max(startedMs, answeredMs) + stretch * PROBE_INTERVAL_MS;
+        : Math.max(startedMs, measures ? NEVER : answeredMs) + stretch * PROBE_INTERVAL_MS;
       if (nowMs < dueMs || started >= MAX_PROBES_PER_TICK / stretch) continue;
-      if (this.#probePath(members, family, nowMs)) started++;
+      if (this.#probePath(members, family, nowMs, measures)) started++;
     }
-    if (network.isQuiet(nowMs) && this.#claimTest(null, NEVER, config.intervalMs)) this.#probeAny(null);
+    if (network.isQuiet && this.#claimTest(ANY, NEVER, config.intervalMs)) this.#probeAny(null);
   }
 
   /** Probes the cachegroup of an address: once when it has fallen silent, and then once per interval. */
@@ -101,10 +110,17 @@ export class Probes {
   /** Polls a cache of another cachegroup. Its response also shows other groups that not all caches are cut off. */
   pollElsewhere({ cachegroup, timeoutMs }: ObservedCache): void {
     const withinMs = networkToleranceMs(timeoutMs) / 2;
-    if (this.#claimTest(null, this.#known.network.respondedMs(), withinMs)) this.#probeAny(cachegroup);
+    const { network, uplink } = this.#known;
+    if (this.#claimTest(ANY, network.respondedMs, withinMs)) this.#probeAny(cachegroup);
+    // There may be no group beyond the uplink, or it may just have died.
+    if (this.#claimTest(FAR, network.beyondMs, withinMs))
+      this.#probeLatest((one) => one !== cachegroup && uplink.isFar(one) === true);
   }
 
-  record({ cache: { cachegroup }, family, sentMs }: SentProbe, poll: ExtraPollResult | null): void {
+  record(
+    { cache: { cachegroup }, family, sentMs, wasFailing }: SentProbe,
+    poll: ExtraPollResult | null,
+  ): void {
     if (poll === null || poll.response === 'unsent') return;
     const { self, observers, network } = this.#known;
     const key = pathKey(family, cachegroup);
@@ -112,20 +128,22 @@ export class Probes {
     network.cachePolled(cachegroup, poll, isUsable);
     const probed = this.#paths.get(key);
     if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;
-    const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
-    if (isUsable) observers.mergePath(self, key, { answeredMs: poll.endMs, probeMs: poll.durationMs });
+    const { answeredMs = NEVER, failingMs = null, probeMs: lastMs = 0 } = self.paths.get(key) ?? {};
+    // The probe that ends an outage may have waited for the network.
+    const probeMs = wasFailing && lastMs > 0 ? Math.min(lastMs, poll.durationMs) : poll.durationMs;
+    if (isUsable) observers.mergePath(self, key, { answeredMs: poll.endMs, probeMs });
     else if (failingMs === null && answeredMs < sentMs)
       observers.mergePath(self, key, { failingMs: poll.endMs });
   }
 
   /** Returns false if the cachegroup has no cache to probe. */
-  #probePath(members: readonly ObservedCache[], family: Family, nowMs: number): boolean {
+  #probePath(members: readonly ObservedCache[], family: Family, nowMs: number, mayBeOwn = false): boolean {
     const cache = this.#nextLiving(members, family) ?? this.#nextToFail(members, family);
     if (cache === undefined) return false;
     const key = pathKey(family, cache.cachegroup);
     const failures = isFailingOn(this.#known.self, key) ? (this.#paths.get(key)?.failures ?? 0) : 0;
     this.#paths.set(key, { startedMs: nowMs, failures });
-    if (isPolledLocally(cache.state) || !cache.families.includes(family)) return false;
+    if ((isPolledLocally(cache.state) && !mayBeOwn) || !cache.families.includes(family)) return false;
     this.#probe(cache, family);
     return true;
   }
@@ -139,7 +157,7 @@ export class Probes {
   }
 
   /** Notes a test of the network. Returns false if a recent response or test makes it needless. */
-  #claimTest(scope: CachegroupName | null, respondedMs: number, withinMs: number): boolean {
+  #claimTest(scope: Scope, respondedMs: number, withinMs: number): boolean {
     const { nowMs } = this.#known;
     const pauseMs = withinMs * this.#known.stretch;
     if (nowMs - Math.max(respondedMs, this.#testedMs.get(scope) ?? NEVER) < pauseMs) return false;
@@ -149,10 +167,20 @@ export class Probes {
 
   /** Probes the cachegroup that has answered last, or else each one in turn. */
   #probeAny(except: CachegroupName | null): void {
-    const { self, caches, config } = this.#known;
+    const { caches, config } = this.#known;
+    if (this.#probeLatest((one) => one !== except)) return;
+    const firsts = [...caches.byCachegroup.values()].flatMap((members) => members.slice(0, 1));
+    const all = [...config.onlineCaches, ...firsts].filter(({ cachegroup }) => cachegroup !== except);
+    const cache = all[this.#turn++ % all.length];
+    if (cache !== undefined) for (const family of cache.families) this.#probe(cache, family);
+  }
+
+  /** Probes the wanted cachegroup that has answered last. Returns false if none answers. */
+  #probeLatest(isWanted: (cachegroup: CachegroupName) => boolean): boolean {
+    const { self, caches } = this.#known;
     let best: { cache: ProbeTarget; family: Family; answeredMs: number } | null = null;
     for (const [cachegroup, members] of caches.byCachegroup) {
-      for (const family of cachegroup === except ? [] : (members[0]?.families ?? [])) {
+      for (const family of isWanted(cachegroup) ? (members[0]?.families ?? []) : []) {
         const { answeredMs = NEVER, failingMs = null } = self.paths.get(pathKey(family, cachegroup)) ?? {};
         if (failingMs !== null || answeredMs <= (best?.answeredMs ?? NEVER)) continue;
         const cache = this.#nextLiving(members, family);
@@ -160,12 +188,7 @@ export class Probes {
       }
     }
     if (best !== null) this.#probe(best.cache, best.family);
-    else {
-      const firsts = [...caches.byCachegroup.values()].flatMap((members) => members.slice(0, 1));
-      const all = [...config.onlineCaches, ...firsts].filter(({ cachegroup }) => cachegroup !== except);
-      const cache = all[this.#turn++ % all.length];
-      if (cache !== undefined) for (const family of cache.families) this.#probe(cache, family);
-    }
+    return best !== null;
   }
 
   /** Returns the next cache of a cachegroup that no monitor fails to reach. */
@@ -192,8 +215,9 @@ export class Probes {
   }
 
   #probe(cache: ProbeTarget, family: Family): void {
-    const { config, effects, nowMs: sentMs } = this.#known;
+    const { self, config, effects, nowMs: sentMs } = this.#known;
+    const wasFailing = isFailingOn(self, pathKey(family, cache.cachegroup));
     if (family !== config.missingFamily)
-      effects.push({ kind: 'send-probe', probe: { cache, family, sentMs } });
+      effects.push({ kind: 'send-probe', probe: { cache, family, sentMs, wasFailing } });
   }
 }

@@ -6,7 +6,7 @@ import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
 import { hasSameFamilies } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
-import type { ObservedCache } from './address.ts';
+import type { Address, ObservedCache } from './address.ts';
 import { isUnpolled } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
 import { cannotMeasure, isAnswer, isSlow } from './observation.ts';
@@ -69,9 +69,13 @@ function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verd
     monitored.status === 'REPORTED' &&
     parts.length === 1 &&
     !cache.addresses.some(isUnpolled) &&
-    parts.every(({ by }) => by.isScheduled && by.pollsBoth && !isAnswer(by))
+    parts.every(({ by }) => by.pollsBoth && (isAnswer(by) ? cache.addresses.some(isPending) : by.isScheduled))
   );
 }
+
+/** Returns true if an address awaits its first poll, or the second opinions on it. */
+const isPending = ({ decision, observations }: Address): boolean =>
+  decision.by === null && (decision.row === 'waiting' || observations.length === 0);
 
 /** Monitors that send verdicts read the local one, so theirs must never become a part of it. */
 const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): boolean =>

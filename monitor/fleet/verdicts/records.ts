@@ -1,12 +1,12 @@
 import type { CachegroupName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { EventLoopStalls } from '../../poll/event-loop-stalls.ts';
-import type { ObservedCache } from './address.ts';
+import type { Address, ObservedCache } from './address.ts';
 import { NEVER, type Observer } from './observation.ts';
 import { ObservedCaches } from './observed-caches.ts';
 import { Observers } from './observers.ts';
 import { Silence } from './silence.ts';
-import { shownPathsMs } from './timing.ts';
+import { refutingMs, shownPathsMs } from './timing.ts';
 import { NO_CONFIG } from './verdicts-config.ts';
 
 /** What the state machine reads from the rest of the monitor. None of it has side effects. */
@@ -44,6 +44,18 @@ export class Records {
 
   isOwner({ group }: Observer, { cachegroup }: ObservedCache): boolean {
     return this.surroundings.ownersOf(cachegroup).includes(group);
+  }
+
+  /**
+   * Returns true if a monitor has lost its path to a cachegroup, and one that has not is left to judge it. Without the
+   * second condition, a site whose links fail one after the other would stay available for good.
+   */
+  leavesToOthers(monitor: Observer, { path, cache }: Address): boolean {
+    const { observers, silence, config, nowMs } = this;
+    const isLeft = (other: Observer): boolean =>
+      observers.normallyReaches(other, path) &&
+      nowMs - (other.paths.get(path)?.failingMs ?? nowMs) < refutingMs(config, 1, cache.timeoutMs);
+    return observers.hasLost(monitor, path) && silence.heard().some(isLeft);
   }
 
   /** Returns the time since the latest news of a group, which may have come through a relay. */

@@ -26,8 +26,9 @@ export class Reviews {
     this.#dead = new DeadCachegroups(known.observers);
   }
 
-  /** Call it after a new config, which makes all caches due. */
-  reset(): void {
+  /** A new config makes all caches due. */
+  configure(): void {
+    this.#dead.keepOnly(this.#known.caches);
     this.#firstReviewMs = NEVER;
   }
 
@@ -65,8 +66,8 @@ export class Reviews {
 
   /** Reviews the waits that have ended or have news of their paths, and with `all` also expired observations. */
   reviewDue(all: boolean, changedPaths: { has(path: string): boolean }): void {
-    const { caches, silence, config, network, stretch, nowMs } = this.#known;
-    const due = new Set(observedBy(caches, silence.tick(config, network.roundTripMs, stretch, nowMs)));
+    const { caches, silence, config, contacts, stretch, nowMs } = this.#known;
+    const due = new Set(observedBy(caches, silence.tick(config, contacts.roundTripMs, stretch, nowMs)));
     const deadPaths = this.#dead.takeChanges();
     for (const address of caches.doubts) {
       const { cache, reviewMs, path } = address;
@@ -185,7 +186,8 @@ function observedBy({ layout }: ObservedCaches, monitors: readonly Observer[]): 
   return monitors.length === 0 ? [] : layout.records.filter(({ addresses }) => addresses.some(isTheirs));
 }
 
-function shouldReach(known: Knowledge, monitor: Observer, { cache, path, answeredMs }: Address): boolean {
+function shouldReach(known: Knowledge, monitor: Observer, address: Address): boolean {
+  const { cache, path, answeredMs } = address;
   const { observers, config } = known;
   // Its answers are from another cachegroup, so it has moved before this monitor got its first snapshot.
   if (answeredMs > NEVER && cache.addresses.every((one) => observers.isUnreached(one.path))) return true;
@@ -194,7 +196,8 @@ function shouldReach(known: Knowledge, monitor: Observer, { cache, path, answere
     return (
       known.isOwner(monitor, cache) && !cache.addresses.some((one) => observers.hasLost(monitor, one.path))
     );
-  return usesSecondOpinions(config)
-    ? observers.normallyReaches(monitor, path)
-    : observers.hasReached(monitor, path);
+  return (
+    observers.hasReached(monitor, path) &&
+    !(usesSecondOpinions(config) && known.leavesToOthers(monitor, address))
+  );
 }

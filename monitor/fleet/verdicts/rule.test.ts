@@ -210,8 +210,13 @@ describe('row "down"', () => {
     assertRow([opinion(b0, 'failed')], beside(failed), 'unknown', LAST);
   });
   it('does not apply if any monitor has had an answer since the failure began', () => {
-    assertRow([failed], { ...OVERDUE, answeredMs }, 'down', failed);
-    assertRow([failed], { ...OVERDUE, answeredMs: answeredMs + 1 }, 'unknown', LAST);
+    const repeated = { ...failed, atMs: answeredMs + 3000 };
+    assertRow([repeated], { ...OVERDUE, answeredMs }, 'down', repeated);
+    assertRow([repeated], { ...OVERDUE, answeredMs: answeredMs + 1 }, 'unknown', LAST);
+  });
+  it('does not apply if the last failed poll is older than an answer', () => {
+    assertRow([failed], { ...OVERDUE, answeredMs: failed.atMs }, 'down', failed);
+    assertRow([failed], { ...OVERDUE, answeredMs: failed.atMs + 1 }, 'unknown', LAST);
   });
   it('ignores that answer without second opinions', () =>
     assertRow([failed], { usesSecondOpinions: false, answeredMs: answeredMs + 1 }, 'down', failed));

@@ -8,7 +8,6 @@ import { FAILED, isOverload, type Level, OVERLOADED, PASSED } from '../../health
 import {
   cannotMeasure,
   isAnswer,
-  isReliablePoll,
   isServing,
   isSlow,
   NEVER,
@@ -86,7 +85,11 @@ function firstRule(facts: Facts): Decision {
   const failures = observations.filter((one) => !isAnswer(one) && one.isConfirmed);
   const counting = failures.filter((one) => counts(one, facts));
   const counted = counting.find(({ isScheduled }) => isScheduled) ?? counting[0];
-  if (protocol === 'pessimistic' && counted?.isScheduled === true) return { row: 'down', by: counted };
+  // A stand-in polls on for a while after the owner is back, and its failures must not overrule another poller.
+  const overrules = (one: Observation): boolean =>
+    one.isScheduled && (answer?.isScheduled !== true || rankOf(one, facts) === OWNER);
+  const against = protocol === 'pessimistic' ? counting.find(overrules) : undefined;
+  if (against !== undefined) return { row: 'down', by: against };
 
   if (answer !== null) return byAnswer(answer, facts);
   const hasFailure = observations.some((one) => !isAnswer(one));
@@ -128,6 +131,12 @@ const hasWaited = ({ isOverdue, cachegroupFailure }: Facts): boolean =>
 export const isConclusive = (one: Observation, { usesSecondOpinions }: Facts): boolean =>
   isAnswer(one) && !(usesSecondOpinions && isSlow(one));
 
+/** Returns true if there is a scheduled poll, unless its monitor's own network or a firewall may explain its failure. */
+export const hasReliablePoll = ({ observations, normallyReaches }: Facts): boolean =>
+  observations.some(
+    (one) => one.isScheduled && (isAnswer(one) || (one.isConfirmed && normallyReaches(one.observer))),
+  );
+
 const [OWNER, OTHER_POLLER, DEPUTY] = [0, 1, 2];
 
 const rankOf = ({ isScheduled, observer }: Observation, facts: Facts): number =>
@@ -141,7 +150,7 @@ function bestAnswer(facts: Facts): Observation | null {
   const { observations, protocol, usesSecondOpinions } = facts;
   const isOverdue = hasWaited(facts);
   const sign = protocol === 'optimistic' ? 1 : -1;
-  const ignoresDeputies = !usesSecondOpinions && observations.some(isReliablePoll);
+  const ignoresDeputies = !usesSecondOpinions && hasReliablePoll(facts);
   let best: Observation | null = null;
   for (const one of observations) {
     if (!isAnswer(one) || (ignoresDeputies && !one.isScheduled)) continue;
@@ -183,7 +192,8 @@ function failureOverBoth(failures: readonly Observation[], facts: Facts): Observ
 /** Returns true if no firewall explains a failure, and no monitor has reached the cache since it began. */
 function counts(failure: Observation, facts: Facts): boolean {
   const { sinceMs, atMs } = failure;
-  const isRefuted = facts.usesSecondOpinions && facts.answeredMs > (sinceMs ?? atMs) + 2 * HOP_MS;
+  const isRefuted =
+    facts.usesSecondOpinions && facts.answeredMs > Math.min(atMs, (sinceMs ?? atMs) + 2 * HOP_MS);
   return isAdmitted(failure, facts) && !isRefuted;
 }
 

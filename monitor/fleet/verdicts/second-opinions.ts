@@ -10,7 +10,7 @@ import { checkPoll, DOWN, type PollEvaluation } from '../../health/verdict.ts';
 import type { Address } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import type { ExtraPollResult } from './messages.ts';
-import { isAnswer, isSlow, type Observation } from './observation.ts';
+import { isAnswer, isSlow, NEVER, type Observation } from './observation.ts';
 import type { OpinionQueue } from './opinion-queue.ts';
 import type { OwnPolls } from './own-polls.ts';
 import { opinionResult } from './poll-results.ts';
@@ -70,7 +70,7 @@ export class SecondOpinions {
   record(address: Address, poll: ExtraPollResult | null): void {
     const { config, wallMs } = this.#known;
     this.#queue.end(address);
-    if (poll === null || !this.#isCurrent(address)) return;
+    if (poll === null || !this.#isCurrent(address, poll.endMs - poll.durationMs)) return;
     const evaluation = this.#evaluate(address, poll);
     const result = opinionResult(address, evaluation, config.pollingProtocol, wallMs);
     this.#own.recordResponse(address, poll, result.result !== 'failed' && poll.response === 'some');
@@ -100,10 +100,11 @@ export class SecondOpinions {
       });
   }
 
-  /** Returns false once a new config has dropped the address, or has given its cache to this monitor. */
-  #isCurrent(address: Address): boolean {
-    const { cache, family } = address;
-    return this.#known.caches.find(cache.name, family) === address && !isPolledLocally(cache.state);
+  /** Returns false once a new config has dropped the address, or this monitor has taken it over and has a newer result. */
+  #isCurrent(address: Address, startMs = NEVER): boolean {
+    const { cache, family, own } = address;
+    const isReplaced = isPolledLocally(cache.state) && (own?.atMs ?? NEVER) >= startMs;
+    return this.#known.caches.find(cache.name, family) === address && !isReplaced;
   }
 
   /** Applies the limits on time as a scheduled poll from far away does. */

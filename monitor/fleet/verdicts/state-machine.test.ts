@@ -50,7 +50,7 @@ it('a test of the network confirms the first failure, although it takes time to 
   step(next.input);
   const error = { kind: 'error', reason: '' } as const;
   const response = { evaluation: error, response: 'some', durationMs: 0, endMs: sentMs } as const;
-  step({ kind: 'probed', probe: { cache, family, sentMs }, poll: response });
+  step({ kind: 'probed', probe: { cache, family, sentMs, wasFailing: false }, poll: response });
   const times = { endMs: Date.now(), monotonicMs: clock.now(), durationMs: clock.now() - startMs };
   const poll = { cache: edge1, poller: 'health', family, outcome: error, ...times } as const;
   states.record(poll);

@@ -1,4 +1,4 @@
-import type { CacheName, MonitorName } from '../../../common/ids.ts';
+import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { CachePolling } from './address.ts';
 import { FleetNews } from './fleet-news.ts';
 import { Knowledge } from './knowledge.ts';
@@ -51,7 +51,7 @@ export class StateMachine {
   }
 
   #take(input: Input): unknown {
-    const { observers, network, requests, nowMs } = this.known;
+    const { observers, contacts, uplink, network, requests, nowMs } = this.known;
     switch (input.kind) {
       case 'config':
         return this.#configure(input.config, input.polling);
@@ -79,10 +79,14 @@ export class StateMachine {
       case 'asked':
         this.#updateSelf();
         return this.#news.recordRequest(input.group, input.relay, input.requests);
-      case 'site-asked':
-        return network.groupAsked(input.site, input.timeMs);
+      case 'group-asked':
+        return contacts.asked(input.group, input.timeMs);
+      case 'located':
+        return uplink.locateGroup(input.group, input.distanceMs, input.uplink);
       case 'responded':
         return network.groupResponded(input.group, input.sentMs, input.arrivedMs);
+      case 'uplink-worked':
+        return uplink.isBeyond(input.group) || network.uplinkWorked(input.timeMs);
       case 'starting':
         this.#updateSelf();
         return observers.noteStarting(input.group, nowMs);
@@ -103,23 +107,22 @@ export class StateMachine {
 
   #configure(config: VerdictsConfig, polling: ReadonlyMap<CacheName, CachePolling>): void {
     const { known } = this;
-    const { observers, caches, network, surroundings, nowMs } = known;
+    const { observers, caches, contacts, uplink, network, surroundings, nowMs } = known;
     network.prepareFor(config);
     known.config = config;
     known.self = observers.register(config.group, known.self.name);
     known.self.takesOver = config.groupFailoverMs > 0;
     this.#updateSelf();
-    network.reviewSites();
+    const groups = { has: (group: GroupName) => group === config.group || config.groups.has(group) };
     caches.apply(surroundings.states.sorted, polling, nowMs);
-    network.followCachegroups();
-    observers.prune(caches.byCachegroup, nowMs);
-    this.#probes.configure();
-    this.#reviews.reset();
+    for (const { addresses } of caches.all) for (const one of addresses) one.keepGroups(groups);
+    observers.prune(groups, caches.byCachegroup, nowMs);
+    for (const part of [contacts, uplink, network, this.#probes, this.#reviews, this.#news]) part.configure();
   }
 
   /** Brings this monitor's own observations up to date. The review follows once they are stored. */
   #tick(): void {
-    const { config, caches, deputies, blindness, requests, effects, nowMs } = this.known;
+    const { config, caches, deputies, network, requests, effects, nowMs } = this.known;
     if (config === NO_CONFIG) return;
     // Answers may be waiting in the sockets after this process was stalled.
     const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
@@ -127,7 +130,7 @@ export class StateMachine {
     this.#tickedMs = nowMs;
     this.#updateSelf();
     deputies.reset();
-    blindness.reset();
+    network.reset();
     requests.expire();
     this.#own.tick();
     effects.push({ kind: 'step', input: { kind: 'review' } });
@@ -135,18 +138,18 @@ export class StateMachine {
 
   /** Ends waits that are over, and starts the second opinions and probes that are due. */
   #review(): void {
-    const { config, observers, network, blindness, nowMs } = this.known;
+    const { config, observers, uplink, blindness, nowMs } = this.known;
     const isSlowTick = nowMs - this.#slowTickedMs >= SLOW_TICK_MS;
     const paths = observers.takeChanges(nowMs);
     this.#reviews.reviewDue(isSlowTick, paths);
     this.#news.notifyOfPaths(paths);
     if (isSlowTick) {
       this.#slowTickedMs = nowMs;
-      network.reviewSites();
+      uplink.review();
       this.#own.recordUnpollable();
       if (config.usesNetwork) this.#probes.tick();
       // A 503 must also end after a snapshot that leaves nothing to poll.
-      if (config.usesNetwork || blindness.reason !== null) blindness.review();
+      if (config.usesNetwork || (blindness.reason ?? blindness.uplinkProblem) !== null) blindness.review();
     }
     if (config.usesNetwork) this.#opinions.tick(isSlowTick);
   }
@@ -155,7 +158,7 @@ export class StateMachine {
   #updateSelf(): void {
     const { self, observers, network, surroundings, nowMs } = this.known;
     self.heardMs = nowMs;
-    self.respondedMs = network.respondedMs();
+    self.respondedMs = network.respondedMs;
     self.isStarting = !surroundings.states.isLocalComplete;
     if (self.isStarting) observers.noteStarting(self.group, nowMs);
   }

@@ -12,6 +12,8 @@ export interface VerdictRules {
   readonly intervalMs: number;
   /** The interval at which monitors poll each other. */
   readonly peerIntervalMs: number;
+  /** The longest timeout of any cache. */
+  readonly longestTimeoutMs: number;
 }
 
 export const usesSecondOpinions = ({ protocol, secondOpinionMs }: VerdictRules): boolean =>
@@ -23,8 +25,11 @@ export const TICK_MS = 100;
 /** Probes, expiry and prolonged waits need no finer steps. */
 export const SLOW_TICK_MS = 500;
 
-/** A group that has never responded faster than this is in another data centre. */
-export const FAR_MS = 50;
+/** A round trip of this length leaves the data centre. The zones of one cloud region are nearer. */
+export const FAR_MS = 5;
+
+/** The same for a request between monitors, which includes the work of both, and of any proxy. */
+export const FAR_GROUP_MS = 10;
 
 /** Round trips and ages that differ by less are equal. An unknown round trip counts as this long. */
 export const JITTER_MS = 100;
@@ -77,11 +82,15 @@ export const roundMs = ({ intervalMs }: VerdictRules, families: number): number 
  * @param stretch as in `EventLoopStalls`. A monitor that reads its news late must not take it for missing.
  */
 export const freshMs = (rules: VerdictRules, families: number, timeoutMs: number, stretch: number): number =>
-  roundMs(rules, families) + timeoutMs + threeReportsMs(rules) * stretch;
+  families * Math.max(rules.intervalMs, timeoutMs) + timeoutMs + threeReportsMs(rules) * stretch;
 
-/** A monitor is cut off if no cache responds for longer than this: two polls, and a report of them. */
-export const maxSilenceMs = (rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'>): number =>
-  2 * rules.intervalMs + rules.peerIntervalMs;
+/** A monitor is cut off if no cache responds for longer than this: two polls, which may be slow, and a report of them. */
+export const maxSilenceMs = (rules: VerdictRules): number =>
+  2 * Math.max(rules.intervalMs, rules.longestTimeoutMs) + rules.peerIntervalMs;
+
+/** A monitor that had answers gets this long for its next two polls. Until then, it refutes the failures of others. */
+export const refutingMs = (rules: VerdictRules, families: number, timeoutMs: number): number =>
+  roundMs(rules, families) + 2 * timeoutMs;
 
 /** After an outage, a monitor needs this long to ask all its caches and all groups again. */
 export const catchUpMs = ({ intervalMs, peerIntervalMs }: VerdictRules): number =>
@@ -107,13 +116,18 @@ export const waitMs = (
   ROUND_TRIPS * roundTripMs +
   Math.min(probeMs, MAX_FAR_TIMEOUTS * timeoutMs);
 
+/** A report takes a few turns of the event loop. A longer wait would keep a dead site in use, however late those are. */
+const MAX_REPORT_STRETCH = 3;
+
 /** Returns the time in which a group misses two reports, which may come through a relay. */
 export const missedReportsMs = (
   { peerIntervalMs }: VerdictRules,
   roundTripMs: number,
   stretch: number,
 ): number =>
-  peerIntervalMs + Math.max(peerIntervalMs, stretch * REQUEST_MS) + Math.max(2 * roundTripMs, HOP_MS);
+  peerIntervalMs +
+  Math.max(peerIntervalMs, Math.min(stretch, MAX_REPORT_STRETCH) * REQUEST_MS) +
+  Math.max(2 * roundTripMs, HOP_MS);
 
 /** The news of a single member may take three hops, where that of its group takes two. */
 export const missedMemberMs = (missedGroupMs: number): number => 1.6 * missedGroupMs;

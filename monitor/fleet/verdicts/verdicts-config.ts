@@ -13,14 +13,23 @@ import type { VerdictRules } from './timing.ts';
 
 export interface ProbeTarget extends Pick<ObservedCache, 'name' | 'cachegroup' | 'families'> {}
 
+interface OtherGroup {
+  readonly members: number;
+  readonly cachegroups: readonly CachegroupName[];
+}
+
 export interface VerdictsConfig extends VerdictRules, ResultRules {
   readonly cdn: CdnName;
   readonly group: GroupName;
-  /** The number of other groups that have members, without other sites. */
-  readonly otherGroups: number;
+  /** The number of monitors in this group. */
+  readonly members: number;
+  /** The other groups that have members, and the other sites. */
+  readonly groups: ReadonlyMap<GroupName, OtherGroup>;
+  /** The value of the key `uplink`. */
+  readonly uplink: string | null;
   readonly sites: SitesConfig;
-  /** The cachegroups that have caches in service, each with true if only the uplink leads to it. */
-  readonly cachegroups: ReadonlyMap<CachegroupName, boolean>;
+  /** True if any cache has the status REPORTED. */
+  readonly hasCachesInService: boolean;
   /** The caches that cannot be polled, each with the reason. */
   readonly unpollable: ReadonlyMap<CacheName, string>;
   /** False if no cache is polled over the network, or on a developer's monitor, which sends no extra polls. */
@@ -33,9 +42,11 @@ export interface VerdictsConfig extends VerdictRules, ResultRules {
 export const NO_CONFIG: VerdictsConfig = {
   cdn: cdnName(''),
   group: groupName(''),
-  otherGroups: 0,
+  members: 0,
+  groups: new Map(),
+  uplink: null,
   sites: NO_SITES,
-  cachegroups: new Map(),
+  hasCachesInService: false,
   unpollable: new Map(),
   usesNetwork: false,
   onlineCaches: [],
@@ -44,6 +55,7 @@ export const NO_CONFIG: VerdictsConfig = {
   groupFailoverMs: 0,
   intervalMs: 0,
   peerIntervalMs: 0,
+  longestTimeoutMs: 0,
   pollingProtocol: 'both',
   missingFamily: null,
   hasStatPolls: false,

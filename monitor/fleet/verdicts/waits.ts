@@ -4,9 +4,9 @@ import type { Address } from './address.ts';
 import { DEPUTIES, haveMostDeputiesFailed, silentSinceMs } from './deputies.ts';
 import { hasPoller } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
-import { isReliablePoll, isSlow, NEVER, type Observation, type Observer } from './observation.ts';
+import { isSlow, NEVER, type Observation, type Observer } from './observation.ts';
 import { hasAnswerSince, isFailingOn } from './observers.ts';
-import { type Facts, isConclusive, isOvertaken } from './rule.ts';
+import { type Facts, hasReliablePoll, isConclusive, isOvertaken } from './rule.ts';
 import { firstReportMs, MAX_WAIT_MS, SLOW_TICK_MS, waitMs } from './timing.ts';
 
 /** Starts or ends the wait for other monitors, and decides whether deputies have to poll the cache. */
@@ -36,7 +36,7 @@ export function updatePhase(known: Knowledge, address: Address, facts: Facts): v
   const lacksProof =
     config.groupFailoverMs > 0 &&
     (address.needsDeputies || nowMs - (address.doubtMs ?? nowMs) >= address.cache.timeoutMs) &&
-    !observations.some(isReliablePoll);
+    !hasReliablePoll(facts);
   const pollersFail = isPolled
     ? (facts.usesSecondOpinions || lacksProof) && !hasScheduled
     : reviewReports(known, address);
@@ -53,7 +53,9 @@ function reviewReports(known: Knowledge, address: Address): boolean {
   if (address.expectedMs !== null) {
     const starts = surroundings.ownersOf(address.cache.cachegroup).map((one) => observers.startingMs(one));
     const sinceMs = Math.max(address.expectedMs, ...starts);
-    [usualMs, endMs] = [sinceMs + firstReportMs(config, 1), sinceMs + firstReportMs(config, stretch)];
+    // A shortage of CPU that begins later must not stop the second opinions.
+    const patience = address.needsDeputies ? 1 : stretch;
+    [usualMs, endMs] = [sinceMs + firstReportMs(config, 1), sinceMs + firstReportMs(config, patience)];
   } else if (address.needsDeputies) return true;
   if (nowMs < endMs) address.reviewAt(usualMs, endMs, nowMs);
   return nowMs >= endMs;
@@ -64,7 +66,7 @@ function waitFor(known: Knowledge, address: Address, delayMs = known.surrounding
     0,
     ...known.silence.heard().map(({ paths }) => paths.get(address.path)?.probeMs ?? 0),
   );
-  return waitMs(known.config, address.cache.timeoutMs, known.network.roundTripMs + delayMs, probeMs);
+  return waitMs(known.config, address.cache.timeoutMs, known.contacts.roundTripMs + delayMs, probeMs);
 }
 
 /**

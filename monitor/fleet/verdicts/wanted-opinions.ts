@@ -46,7 +46,9 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
 
     const tasks = tasksFor(known, address, silentMs);
     if (tasks.probes) probes.push({ address, sinceMs: deputies.firstSilenceMs(address) ?? NEVER });
-    const isRepeated = !observers.hasLost(self, path);
+    const isRepeated = observers.hasReached(self, path)
+      ? !known.leavesToOthers(self, address)
+      : !observers.hasLost(self, path);
     // The second failure of one cache decides more than the first of another.
     const isFutile = isFailingOn(self, path) && !(isNew && own?.result === 'failed' && !own.isConfirmed);
 
@@ -81,9 +83,10 @@ function tasksFor(
   const { cache, path, deadlineMs } = address;
   const isNew = nowMs < deadlineMs;
   const awaitsProbe = silentMs !== null && !hasAnswerSince(self, path, silentMs);
+  // A busy monitor lets its probe stand for the cachegroup, while the failures of the pollers may still decide.
+  const mayDecide = isNew && hasPoller(address) && address.decision.row !== 'unknown';
   const isPutOff =
-    address.isDownFor(self) ||
-    (stretch > 1 && isNew && awaitsProbe && hasPoller(address) && !isPolledLocally(cache.state));
+    address.isDownFor(self) || (stretch > 1 && awaitsProbe && mayDecide && !isPolledLocally(cache.state));
   return {
     polls: !isPutOff && isDeputy(known, address),
     probes:

@@ -18,7 +18,9 @@ export interface RecorderSource {
   readonly combined: CombinedStates;
   readonly statistics: Statistics;
   readonly peering: Pick<Peering, 'quorumProblem'>;
-  readonly groups: Pick<DistributedMode, 'blindReason' | 'isUnknown'> | null;
+  readonly groups:
+    | (Pick<DistributedMode, 'isUnknown'> & { readonly blindness: { readonly reason: string | null } })
+    | null;
   readonly monitorName: () => string;
   readonly gateClosedReason: () => string | null;
   readonly healthIntervalMs: () => number;
@@ -58,7 +60,7 @@ export class HistoryRecorder {
   /** Records what is due. Call it every `TICK_MS`. */
   record(nowMs: number, monotonicNowMs: number): void {
     const { cdnHistory, combined, peering, groups, gateClosedReason } = this.#source;
-    const [closed, { watched }] = [gateClosedReason() ?? groups?.blindReason ?? null, cdnHistory];
+    const [closed, { watched }] = [gateClosedReason() ?? groups?.blindness.reason ?? null, cdnHistory];
     const hasJumped = watched.hasJumped(nowMs);
     if (hasJumped)
       this.#log.warning(

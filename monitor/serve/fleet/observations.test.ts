@@ -5,13 +5,16 @@ import { verdictsOf } from '../../testing/group-verdicts.ts';
 import { parseQuery } from '../http/url.ts';
 import { observationsReply } from './observations.ts';
 
+const replyTo = (query: string, groups: Parameters<typeof observationsReply>[1]) =>
+  observationsReply(parseQuery(query), groups, { address: '127.0.0.1' });
+
 describe('/api/observations', () => {
   it('answers 404 in legacy mode', () => {
-    assert.equal(observationsReply(parseQuery(''), null).status, 404);
+    assert.equal(replyTo('', null).status, 404);
   });
 
   it('answers 503 without a plan', () => {
-    const { status, body } = observationsReply(parseQuery(''), { report: () => null });
+    const { status, body } = replyTo('', { report: () => null });
     assert.equal(status, 503);
     assert.match(String(body), /no snapshot or no assignment yet/);
   });
@@ -22,8 +25,8 @@ describe('/api/observations', () => {
     ['{"relay":"apac"}', /invalid relay/],
   ] as const) {
     it(`answers 400 to the request ${request}`, () => {
-      const query = parseQuery(`request=${encodeURIComponent(request)}`);
-      const { status, body } = observationsReply(query, { report: () => assert.fail() });
+      const query = `request=${encodeURIComponent(request)}`;
+      const { status, body } = replyTo(query, { report: () => assert.fail() });
       assert.equal(status, 400);
       assert.match(String(body), reason);
     });
@@ -32,7 +35,7 @@ describe('/api/observations', () => {
   it('compresses only large reports', () => {
     const report = verdictsOf('apac').reports.answer(readReportRequest());
     const isPlain = (cdn: string) =>
-      observationsReply(parseQuery(''), { report: () => report && { ...report, cdn } }).isPlain === true;
+      replyTo('', { report: () => report && { ...report, cdn } }).isPlain === true;
     assert.deepEqual([isPlain('cdn'), isPlain('cdn'.repeat(3000))], [true, false]);
   });
 
@@ -40,7 +43,7 @@ describe('/api/observations', () => {
     const { reports } = verdictsOf('apac');
     const report = t.mock.method(reports, 'answer');
     const request = { ...readReportRequest(), group: 'emea', monitor: 'a&b+c', relay: ['amer'] };
-    const { status, body } = observationsReply(parseQuery(reportPath(request).split('?')[1] ?? ''), {
+    const { status, body } = replyTo(reportPath(request).split('?')[1] ?? '', {
       report: (one) => reports.answer(one),
     });
     assert.equal(status, 200);

@@ -1,5 +1,6 @@
 import { messageOf } from '../../../common/log.ts';
 import { type ReportRequest, readReportRequest } from '../../fleet/reports/report-format.ts';
+import type { Sender } from '../../fleet/reports/senders.ts';
 import { badRequest, json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import type { ServedGroups } from '../served.ts';
@@ -13,7 +14,7 @@ const MIN_GZIP_BYTES = 1200;
 export function observationsReply(
   query: Query,
   groups: Pick<ServedGroups, 'report'> | null,
-  defaults: Partial<ReportRequest> = {},
+  sender: Sender,
 ): Reply {
   if (groups === null) return textError(404, 'this monitor is not in distributed mode');
   let request: ReportRequest;
@@ -22,7 +23,8 @@ export function observationsReply(
   } catch (error) {
     return badRequest(`the parameter request cannot be read: ${messageOf(error)}`);
   }
-  const report = groups.report({ ...defaults, ...request });
+  const defaults = sender === 'site port' && { site: { split: '', cursorOf: '' } };
+  const report = groups.report({ ...defaults, ...request }, sender);
   if (report === null) return textError(503, 'this monitor has no snapshot or no assignment yet');
   const body = JSON.stringify(report);
   return body.length < MIN_GZIP_BYTES ? { ...json(body), isPlain: true } : json(body);

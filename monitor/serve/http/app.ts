@@ -42,6 +42,8 @@ export interface RouteRequest {
   readonly argument: string;
   readonly ignored?: readonly string[];
   readonly headers?: IncomingHttpHeaders;
+  /** The client's IP address. */
+  readonly address?: string | undefined;
 }
 
 export interface DataOptions {
@@ -172,7 +174,7 @@ function dataHandler(route: Route, options: DataOptions): DataHandler {
       // `send` may have responded 304. If it responds later, only `reply` has the right status by now.
       count(response.statusCode === 304 ? 304 : reply.status, url, request);
     };
-    const make: MakeReply = () => replyOf(route, url, request.headers, options);
+    const make: MakeReply = () => replyOf(route, url, request, options);
     const reply =
       route.isUrgent === true
         ? make()
@@ -251,7 +253,7 @@ function gateClosedReasonFor(url: string, { gateClosedReason }: DataOptions): st
 function replyOf(
   route: Route,
   url: string,
-  headers: IncomingHttpHeaders,
+  { headers, socket }: IncomingMessage,
   options: DataOptions,
 ): Reply | Promise<Reply> {
   const fail = (error: unknown): Reply => internalError(error, errorLogger(url, options));
@@ -259,7 +261,8 @@ function replyOf(
     const ignored = route.parameters ? ignoredParameters(queryOf(url), route.parameters) : [];
     if (typeof ignored === 'string') return textError(400, ignored);
     const [, argument = ''] = pathOf(url).slice(route.path.length).split('/');
-    const reply = route.answer({ query: parseQuery(queryOf(url)), argument, ignored, headers });
+    const query = parseQuery(queryOf(url));
+    const reply = route.answer({ query, argument, ignored, headers, address: socket.remoteAddress });
     return reply instanceof Promise ? reply.catch(fail) : reply;
   } catch (error) {
     return fail(error);

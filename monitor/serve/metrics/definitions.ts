@@ -131,7 +131,7 @@ export const METRICS = {
   tm_caches_leaving: gauge('Caches still polled here until their new owner reports them.'),
   tm_handovers: gauge('Cachegroups being handed over.'),
   tm_cachegroups_unassigned: gauge('Cachegroups that the assignment omits.'),
-  tm_cut_off: gauge('1 while routers get 503 because too little of the CDN responds.'),
+  tm_cut_off: gauge('1 while too little of the CDN responds, so routers get 503 or last known states.'),
   tm_group_cachegroups: gauge('Cachegroups assigned to the group.', 'group'),
   tm_group_cachegroups_unreachable: gauge('Cachegroups that only other groups can reach.', 'group'),
   tm_cachegroup_without_backup: gauge(

@@ -156,7 +156,7 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
   if (groups === null) return null;
   const { view } = groupsView(nowMs);
   if (view.mode === 'legacy') return null;
-  const { refusals, leaving, relievedGroups, isCutOff, blindReason } = groups;
+  const { refusals, leaving, relievedGroups, isCutOff, blindness } = groups;
   return {
     group: view.group ?? '',
     handovers: view.handovers.length,
@@ -166,7 +166,7 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
     refusals,
     isRefused: view.refused !== null,
     leaving,
-    isCutOff: isCutOff || blindReason !== null,
+    isCutOff: isCutOff || (blindness.reason ?? blindness.uplinkProblem) !== null,
     ...(view.site && { site: view.site }),
   };
 }

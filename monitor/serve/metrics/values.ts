@@ -54,7 +54,7 @@ export interface GroupState {
   readonly isRefused: boolean;
   /** Caches that have a new owner, but are still polled here. */
   readonly leaving: number;
-  /** True while this monitor publishes nothing because it is cut off from the caches. */
+  /** True while too little of the CDN responds, whether or not routers get 503. */
   readonly isCutOff: boolean;
   /** Absent without the key `site`. */
   readonly site?: SiteStatus;

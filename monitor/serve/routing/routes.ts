@@ -4,7 +4,7 @@ import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
 import { FINDINGS_HEADER, OBSERVATIONS_ROUTE, SECOND_OPINION_ROUTE } from '../../api/paths.ts';
 import { queueReport } from '../../fleet/peering/report-queue.ts';
-import type { ReportRequest } from '../../fleet/reports/report-format.ts';
+import type { Sender } from '../../fleet/reports/senders.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import { apiDescriptionRoute } from '../api-description.ts';
@@ -192,17 +192,18 @@ export function createRoutes(served: Served): readonly Route[] {
 
 /** Returns the only data routes of the site port. */
 export const createSiteRoutes = (served: Served): readonly Route[] => [
-  observationsRoute(served, { site: { split: '', cursorOf: '' } }),
+  observationsRoute(served, 'site port'),
   snapshotStateRoute(served),
   siteStatisticsRoute(statisticsOf(served)),
   ...valuesRoutes(served, 'site'),
 ];
 
-const observationsRoute = ({ groups }: Served, defaults?: Partial<ReportRequest>): Route => ({
+const observationsRoute = ({ groups }: Served, sender?: Sender): Route => ({
   path: OBSERVATIONS_ROUTE,
   isUrgent: true,
   isUngated: true,
-  answer: ({ query }) => queueReport(() => observationsReply(query, groups, defaults)),
+  answer: ({ query, address = '' }) =>
+    queueReport(() => observationsReply(query, groups, sender ?? { address })),
 });
 
 const statisticsOf = (served: Served): StatisticsServed => ({

@@ -22,6 +22,8 @@ export interface OverviewSource {
   readonly gateClosedReason: string | null;
   /** The reason why routers get no combined states, or null if they do. */
   readonly quorumProblem: string | null;
+  /** As in `Blindness`. */
+  readonly uplinkProblem?: string | null | undefined;
   readonly healthIntervalMs: number;
   readonly routers: Routers;
   readonly nowMs: number;
@@ -68,6 +70,7 @@ export function overviewText(source: OverviewSource, counts: CacheCounts): strin
     nowMs: source.nowMs,
     closedBecause: source.gateClosedReason,
     quorumProblem: source.quorumProblem,
+    uplinkProblem: source.uplinkProblem ?? null,
     statPolling: settings.monitor.statPolling,
     healthIntervalMs: source.healthIntervalMs,
     snapshot:

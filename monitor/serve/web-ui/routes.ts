@@ -131,6 +131,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         trafficOps: served.trafficOps(),
         gateClosedReason: served.gateClosedReason(),
         quorumProblem: noVerdictsReason(served),
+        uplinkProblem: served.groups?.blindness.uplinkProblem,
         healthIntervalMs: served.healthIntervalMs(),
         routers: served.routers.summary(monotonicNow()),
         nowMs: Date.now(),

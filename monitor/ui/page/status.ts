@@ -101,6 +101,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
   const isFull = (fullest?.use ?? 0) >= FULL;
   const bad = [
     quorumProblem !== null && 'no verdicts',
+    overview.uplinkProblem != null && 'cut off',
     caches.down > 0 && `${count(caches.down)} down`,
     caches.all > 0 && caches.available === 0 && 'none available',
     isFull && full,

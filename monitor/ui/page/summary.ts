@@ -200,6 +200,11 @@ export class Summary {
       byId('notice-starting'),
       `Routers get no answer from this monitor: ${withPeriod(notServingReason ?? '')}`,
     );
+    byId('notice-uplink').hidden = overview.uplinkProblem == null || notServingReason !== null;
+    setText(
+      byId('notice-uplink'),
+      `Routers get old states of some caches: ${withPeriod(overview.uplinkProblem ?? '')}`,
+    );
     byId('notice-polls').hidden = overview.failedPolls == null;
     setText(byId('failed-polls'), overview.failedPolls ?? '');
     byId('notice-stalled').hidden = !hasNoResults(overview);

@@ -158,6 +158,13 @@ const polling = {
       maximum: 60_000,
     }),
   ),
+  uplink: Type.Optional(
+    text({
+      description:
+        "A name for the group's uplink, such as its data centre. Groups with the same name share one, so they do not confirm each other's network. Default: groups less than 10 ms apart share one.",
+      maxLength: 253,
+    }),
+  ),
   statsdAddress: Type.Optional(
     text({
       description: 'Send all metrics to this host:port over UDP, with DogStatsD tags.',

@@ -27,6 +27,7 @@ export function groupPlan(changes: Partial<GroupPlan> = {}): GroupPlan {
       httpTimeoutMs: null,
       groupFailoverMs: null,
       secondOpinionMs: null,
+      uplink: null,
       statsdAddress: null,
       snapshotShrinkHoldMs: 300_000,
       leaseDurationMs: null,

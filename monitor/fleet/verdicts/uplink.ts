@@ -1,0 +1,163 @@
+/** Knows what lies beyond this monitor's uplink. See "The own network" in docs/internals/distributed-mode.md. */
+
+import type { CachegroupName, GroupName } from '../../../common/ids.ts';
+import { LastingMinimum } from '../../../common/lasting-minimum.ts';
+import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { RecentMinimum } from '../../../common/recent-minimum.ts';
+import { FAMILIES } from './families.ts';
+import type { PollEnd, ReportedUplink } from './messages.ts';
+import { NEVER } from './observation.ts';
+import { hasAnswerSince, pathKey } from './observers.ts';
+import type { Records } from './records.ts';
+import { FAR_GROUP_MS, FAR_MS, HOP_MS } from './timing.ts';
+
+interface CachegroupDistance {
+  readonly handshakes: LastingMinimum;
+  readonly answers: LastingMinimum;
+  /** The number of separate moments with a handshake, and the last one. */
+  rounds: number;
+  roundMs: number;
+  /** The handshakes of the polls that have failed since the last answer, and the end of the first. */
+  failed: { readonly fastest: RecentMinimum; readonly sinceMs: number } | null;
+}
+
+/** A busy moment of this process, such as its start, makes a near cachegroup seem far. So it takes this many. */
+const ROUNDS = 3;
+
+export class Uplink {
+  /** The other groups and sites, without those that have never been heard while their caches answer. */
+  expected: readonly GroupName[] = [];
+  readonly #known: Records;
+  readonly #groups = new Map<GroupName, ReportedUplink & { readonly distanceMs: number }>();
+  readonly #cachegroups = new Map<CachegroupName, CachegroupDistance>();
+  readonly #everHeard = new Set<GroupName>();
+  /** A cachegroup is beyond the uplink from this round trip on. */
+  #farMs = FAR_MS;
+
+  constructor(known: Records) {
+    this.#known = known;
+  }
+
+  /** Forgets what has left the CDN. */
+  configure(): void {
+    const { config, caches } = this.#known;
+    keepOnly(this.#groups, config.groups);
+    keepOnly(this.#cachegroups, caches.byCachegroup);
+    for (const group of this.#everHeard) if (!config.groups.has(group)) this.#everHeard.delete(group);
+    this.review();
+  }
+
+  /** A group that has never been heard is not running yet, unless its caches fail too: this one may then be cut off. */
+  review(): void {
+    const { self, observers, config } = this.#known;
+    for (const { group } of observers.heardSince(0)) if (config.groups.has(group)) this.#everHeard.add(group);
+    const reaches = (one: CachegroupName): boolean =>
+      FAMILIES.some((family) => hasAnswerSince(self, pathKey(family, one), NEVER));
+    this.expected = [...config.groups].flatMap(([group, { cachegroups }]) =>
+      this.#everHeard.has(group) || (cachegroups.length > 0 && !cachegroups.some(reaches)) ? group : [],
+    );
+    // Groups that users have put behind one uplink may be far apart, and so may the caches in their buildings.
+    const stated = [...this.#groups.values()].filter(
+      ({ name, distanceMs }) => name === config.uplink && distanceMs >= FAR_GROUP_MS,
+    );
+    this.#farMs = FAR_MS + Math.max(0, ...stated.map(({ distanceMs }) => distanceMs));
+  }
+
+  /** What this monitor reports. */
+  get own(): ReportedUplink {
+    const sharedWith = [...this.#groups.keys()].filter((group) => !this.isBeyond(group));
+    return {
+      name: this.#known.config.uplink ?? undefined,
+      sharedWith: sharedWith.length > 0 ? sharedWith : undefined,
+    };
+  }
+
+  /** @param reported null if the response does not say */
+  locateGroup(group: GroupName, distanceMs: number, reported: ReportedUplink | null): void {
+    if (this.#known.config.groups.has(group))
+      this.#groups.set(group, { ...(reported ?? this.#groups.get(group)), distanceMs });
+  }
+
+  /** Returns true if a group or site has another uplink. One that has never responded may have. */
+  isBeyond(group: GroupName): boolean {
+    const { uplink, sites, group: own } = this.#known.config;
+    const { name, distanceMs = Number.POSITIVE_INFINITY } = this.#groups.get(group) ?? {};
+    if (group === own) return false;
+    if (uplink !== null && name !== undefined) return name !== uplink;
+    return sites.others.size > 0 ? sites.others.has(group) : distanceMs >= FAR_GROUP_MS;
+  }
+
+  /** Returns how many independent faults it takes to silence these groups: one per other uplink, and per group here. */
+  count(groups: readonly GroupName[]): number {
+    const seen = new Set<string>();
+    let count = 0;
+    for (const group of groups) {
+      const { name, sharedWith = [] } = this.#groups.get(group) ?? {};
+      const keys = [group, ...sharedWith, ...(name === undefined ? [] : [`uplink ${name}`])];
+      if (!this.isBeyond(group) || !keys.some((key) => seen.has(key))) count++;
+      for (const key of keys) seen.add(key);
+    }
+    return count;
+  }
+
+  /** Measures the distance of a cachegroup with a usable answer. */
+  answered(cachegroup: CachegroupName, { handshakeMs, durationMs, endMs }: PollEnd): void {
+    const distance = getOrCreate(this.#cachegroups, cachegroup, newDistance);
+    distance.answers.add(endMs, durationMs);
+    distance.failed = null;
+    if (handshakeMs === undefined) return;
+    distance.handshakes.add(endMs, handshakeMs);
+    if (endMs - distance.roundMs < HOP_MS) return;
+    distance.rounds++;
+    distance.roundMs = endMs;
+  }
+
+  /**
+   * Takes a poll without a response. Returns true if the cache's host has refused or accepted the connection. A
+   * firewall or proxy on this side does that too, but much sooner than the round trip allows.
+   */
+  isFromHost(cachegroup: CachegroupName, { response, handshakeMs, endMs }: PollEnd): boolean {
+    const distance = this.#cachegroups.get(cachegroup);
+    if (distance === undefined || handshakeMs === undefined) return false;
+    if (distance.rounds < ROUNDS || roundTripOf(distance) < FAR_MS) return response === 'refused';
+    distance.failed ??= { fastest: new RecentMinimum(), sinceMs: endMs };
+    const fastestMs = distance.failed.fastest.addAt(endMs, handshakeMs);
+    // A busy moment of this process makes a single refusal look late.
+    return endMs - distance.failed.sinceMs >= HOP_MS && 2 * fastestMs >= roundTripOf(distance);
+  }
+
+  /** Returns what the round trips to a cachegroup show, or null if it has never answered. */
+  distanceOf(cachegroup: CachegroupName): 'near' | 'unsure' | 'far' | null {
+    const distance = this.#cachegroups.get(cachegroup);
+    if (distance === undefined) return null;
+    if (roundTripOf(distance) < this.#farMs) return 'near';
+    return distance.rounds < ROUNDS ? 'unsure' : 'far';
+  }
+
+  /** Returns true if a cachegroup is beyond the uplink, or null if it has never answered. */
+  isFar(cachegroup: CachegroupName): boolean | null {
+    const distance = this.#cachegroups.get(cachegroup);
+    if (distance === undefined) return null;
+    if (this.distanceOf(cachegroup) === 'far') return true;
+    // A proxy may answer the handshakes. A cachegroup is then with its owner, unless it answers sooner than that could.
+    return this.#known.surroundings.ownersOf(cachegroup).some((owner) => {
+      const { distanceMs } = this.#groups.get(owner) ?? {};
+      if (distanceMs === undefined) return this.#known.config.sites.others.has(owner);
+      return (
+        this.isBeyond(owner) && (distanceMs < FAR_GROUP_MS || distance.answers.value + FAR_MS >= distanceMs)
+      );
+    });
+  }
+}
+
+const newDistance = (): CachegroupDistance => ({
+  handshakes: new LastingMinimum(),
+  answers: new LastingMinimum(),
+  rounds: 0,
+  roundMs: NEVER,
+  failed: null,
+});
+
+/** The time of an answer includes the cache's own work, so it is only an upper bound. */
+const roundTripOf = ({ handshakes, answers }: CachegroupDistance): number =>
+  Math.min(handshakes.value, answers.value);
