@@ -1,9 +1,9 @@
 /** Checks what a router does while a snapshot changes ports, addresses, names or URLs. */
-import { stopsPolls } from '../../common/snapshot/guards/shrink-guard.ts';
-import type { Fail } from './promises.ts';
+import type { Exception } from './exceptions.ts';
+import { type Fail, SITUATIONS } from './judge.ts';
 import { pick } from './random-cdn.ts';
 import { EDIT_DATE, type RandomEdit } from './random-edit.ts';
-import { READ_MS, Router } from './router.ts';
+import { askAll, CR_CONFIG_MS, READ_MS, Router } from './router.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
 import { PORTS } from './world.ts';
@@ -19,7 +19,9 @@ const STEADY_MS = 16_000;
 /** The time that a monitor needs to learn of a released snapshot, and to follow it. */
 const MAX_CLOSED_MS = 20_000;
 
-type Harm = 'uses a closed port of' | 'avoids the healthy cache' | 'flaps on';
+const ALL_HARMS = ['uses a closed port of', 'avoids the healthy cache', 'flaps on'] as const;
+
+type Harm = (typeof ALL_HARMS)[number];
 
 interface Situation extends Pick<RandomEdit, 'cdn'> {
   readonly edit: RandomEdit;
@@ -27,45 +29,77 @@ interface Situation extends Pick<RandomEdit, 'cdn'> {
   readonly cache: SimulatedCache;
   /** The monitor whose states the router has. */
   readonly source: SimulatedMonitor;
-  /** The date of the snapshot that it followed when it answered. */
-  readonly sourceDate: number;
   /** The fault, from its start until the monitors have had time to recover from it. */
   readonly fault: RandomEdit['fault'];
 }
 
 const isPartition = (fault: string): boolean => /^(other|everything)/.test(fault);
 
-/**
- * The situations in which the router may be wrong. docs/concepts/changed-ports-and-names.md lists them under "Limits".
- */
-const LIMITS: Readonly<Record<string, (situation: Situation) => boolean>> = {
-  'The router has not read the corrected CrConfig yet.': ({ router, sourceDate, cache }) =>
-    router.snapshotDate < sourceDate && isClosed(router, cache),
-  'A monitor that hears none of those with the new snapshot cannot follow it.': ({
-    router,
-    sourceDate,
-    fault,
-  }) => isPartition(fault) && sourceDate < router.snapshotDate,
-  'No monitor that it hears can poll the cache.': ({ edit, source, cache, fault }) => {
-    const isApart = (source.group === edit.place) !== (cache.site === edit.place);
-    // With `pessimistic`, the last failures of a cut-off monitor count everywhere when it returns.
-    if (fault === 'everything outside is unreachable')
-      return isApart || edit.cdn.rules.protocol === 'pessimistic';
-    // To a group that has never polled the cache, a 404 looks like an access list.
-    return (
-      (edit.hasFirewalls || cache.lacks.includes('path')) &&
-      (isPartition(fault) ? isApart : /die|restarts/.test(fault) && cache.site === edit.place)
-    );
+/** Like the judge's exceptions. docs/concepts/changed-ports-and-names.md lists them under "Limits". */
+interface Limit extends Pick<Exception, 'name' | 'ground' | 'end'> {
+  readonly harms: readonly Harm[];
+  applies(situation: Situation): boolean;
+}
+
+const LIMITS: readonly Limit[] = [
+  {
+    name: 'The router has not read the corrected CrConfig yet.',
+    ground: 'no monitor could know',
+    harms: ['uses a closed port of', 'flaps on'],
+    end: 'it reads the CrConfig again, within a minute',
+    applies: ({ edit, router, cache }) =>
+      router.snapshotDate < edit.date && edit.ageMs < SETTLING_MS + CR_CONFIG_MS && isClosed(router, cache),
   },
-  'A Go monitor knows only its own snapshot.': ({ source }) => source.mode === 'go',
-  'A monitor that has started since a rename knows only the new names, and serves them at once.': (one) => {
-    const { cdn, router, source, sourceDate, edit, cache } = one;
-    if (!edit.edits.get(cache.name)?.includes('name') || router.snapshotDate === sourceDate) return false;
-    return router.snapshotDate < sourceDate
-      ? cdn.monitors.some(({ startedMs }) => startedMs < source.startedMs)
-      : cdn.monitors.some(({ startedMs }) => cdn.clock.nowMs - startedMs < 5 * READ_MS);
+  {
+    name: 'A monitor that hears none of those with the new snapshot cannot follow it.',
+    ground: 'no monitor could know',
+    harms: ALL_HARMS,
+    end: 'the partition ends',
+    applies: ({ router, fault }) => isPartition(fault) && router.sourceDate < router.snapshotDate,
   },
-};
+  {
+    name: 'In a partition, monitors with different snapshots judge different addresses.',
+    ground: 'no monitor could know',
+    harms: ['flaps on'],
+    end: 'the partition ends',
+    applies: ({ edit, router, cache, fault }) =>
+      isPartition(fault) && router.sourceDate > router.snapshotDate && edit.edits.has(cache.name),
+  },
+  {
+    name: 'No monitor that it hears can poll the cache at its new address.',
+    ground: 'no monitor could know',
+    harms: ALL_HARMS,
+    end: 'it hears the owner again',
+    applies: ({ edit, source, cache, fault }) => {
+      const isApart = (source.group === edit.place) !== (cache.site === edit.place);
+      if (fault === 'everything outside is unreachable') return isApart;
+      // To a group that has never polled the cache, a 404 looks like an access list.
+      return (
+        (edit.hasFirewalls || cache.lacks.includes('path')) &&
+        (isPartition(fault) ? isApart : /die|restarts/.test(fault) && cache.site === edit.place)
+      );
+    },
+  },
+  {
+    name: 'A Go monitor knows only its own snapshot.',
+    ground: 'an older monitor',
+    harms: ALL_HARMS,
+    end: 'the upgrade is finished',
+    applies: ({ source }) => source.mode === 'go',
+  },
+  {
+    name: 'A monitor that has started since a rename knows only the new names, and serves them at once.',
+    ground: 'no monitor could know',
+    harms: ['avoids the healthy cache', 'flaps on'],
+    end: 'the router reads the CrConfig again, and the others have had 10 s to follow',
+    applies: ({ cdn, router, source, edit, cache }) => {
+      if (!edit.edits.get(cache.name)?.includes('name')) return false;
+      return router.snapshotDate < edit.date
+        ? cdn.monitors.some(({ startedMs }) => startedMs < source.startedMs)
+        : cdn.monitors.some(({ startedMs }) => cdn.clock.nowMs - startedMs < 5 * READ_MS);
+    },
+  },
+];
 
 function isClosed(router: Router, { name, lacks, newAddresses }: SimulatedCache): boolean {
   const { ip, port } = router.serverOf(name) ?? {};
@@ -87,13 +121,13 @@ function mustHoldBack({ cdn, edits, fault, hasFirewalls }: RandomEdit): boolean 
     fault === 'nothing happens' &&
     [...Map.groupBy(caches, ({ site }) => site).values()].some((own) => own.every(isUnprepared));
   const lost = failsInGroup ? edits.size : caches.filter(isUnprepared).length;
-  return rules.unguarded.length === 0 && isTried && stopsPolls(lost, caches.length);
+  return rules.unguarded.length === 0 && isTried && lost > 1 && 4 * lost > caches.length;
 }
 
 /** Returns how often each check and each limit has applied. */
 export async function checkEdit(edit: RandomEdit, fail: Fail): Promise<Map<string, number>> {
   const { cdn, random } = edit;
-  const router = new Router(cdn, pick(random, [READ_MS, 60_000]));
+  const router = new Router(cdn, pick(random, [READ_MS, CR_CONFIG_MS]));
   const counts = new Map<string, number>();
   const count = (what: string): unknown => counts.set(what, (counts.get(what) ?? 0) + 1);
   const isHeld = mustHoldBack(edit);
@@ -105,18 +139,18 @@ export async function checkEdit(edit: RandomEdit, fail: Fail): Promise<Map<strin
     const steadyUse = new Map<SimulatedCache, boolean>();
     for (let leftMs = ms; leftMs > 0; leftMs -= READ_MS) {
       await router.read();
-      const { source, sourceDate } = router;
+      const { source } = router;
       if (source === null) return fail('', '', 'no monitor answers the router');
       for (const cache of cdn.caches) {
         const isUsed = router.uses(cache.name);
-        const [limit] =
-          Object.entries(LIMITS).find(([, applies]) =>
-            applies({ edit, cdn, router, cache, source, sourceDate, fault }),
-          ) ?? [];
-        const wrong = (harm: Harm): unknown =>
-          limit
-            ? count(limit)
-            : fail('', cache.name, `with ${source.name}, the router ${harm} ${cache.name}`);
+        const limits = LIMITS.filter(({ applies }) => applies({ edit, cdn, router, cache, source, fault }));
+        const limit = limits[0]?.name;
+        for (const what of [SITUATIONS, ...limits.slice(0, 1).map(({ name }) => name)]) count(what);
+        const wrong = (harm: Harm): unknown => {
+          const needed = limits.find(({ harms }) => harms.includes(harm));
+          const text = `with ${source.name}, the router ${harm} ${cache.name}`;
+          return needed ? count(`${needed.name} (needed)`) : fail('', cache.name, text);
+        };
         if (isClosed(router, cache)) {
           count(`reads in which a closed port is ${isUsed ? 'used' : 'avoided'}`);
           if (isUsed && !limit) closedMs.set(cache, (closedMs.get(cache) ?? 0) + READ_MS);
@@ -129,11 +163,11 @@ export async function checkEdit(edit: RandomEdit, fail: Fail): Promise<Map<strin
     }
   };
   const settle = (): Promise<void> => watch(cdn.rules.snapshotIntervalMs + SETTLING_MS);
-  const expectDate = (date: number, what: string): void => {
+  const expectDate = async (date: number, what: string): Promise<void> => {
     count(`snapshots that are ${what}`);
-    for (const { name, monitoring } of cdn.alive)
-      if (monitoring.snapshots.moves.published?.crConfig.stats.date !== date)
-        fail('', '', `on ${name}, the snapshot is not ${what}`);
+    for (const [index, answer] of (await askAll(cdn, cdn.alive, '/publish/CrConfig', READ_MS)).entries())
+      if (answer?.status !== 200 || JSON.parse(answer.body).stats.date !== date)
+        fail('', '', `on ${cdn.alive[index]?.name}, the snapshot is not ${what}`);
   };
 
   await cdn.start().run(START_MS + cdn.rules.intervalMs * random());
@@ -150,11 +184,11 @@ export async function checkEdit(edit: RandomEdit, fail: Fail): Promise<Map<strin
   }
   fault = 'nothing happens';
   await watch(STEADY_MS, true);
-  if (isHeld) expectDate(EDIT_DATE - 1, 'held back');
+  if (isHeld) await expectDate(EDIT_DATE - 1, 'held back');
   const date = edit.correct();
   await settle();
   mayBeDown.clear();
   await watch(STEADY_MS, true);
-  expectDate(date, 'applied in the end');
+  await expectDate(date, 'applied in the end');
   return counts;
 }

@@ -30,8 +30,7 @@ async function printSeeds(kind: Kind, first: number, runs: number, isWhole: bool
     failed.push(seed);
     console.log(`${failure}\n`);
   }
-  if (kind === 'outages' || kind === 'snapshots')
-    for (const [what, total] of totals) console.log(`${String(total).padStart(7)}  ${what}`);
+  for (const [what, total] of [...totals].sort()) console.log(`${String(total).padStart(8)}  ${what}`);
   console.log(`${failed.length} of ${runs} seeds fail${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`);
   if (failed.length > 0) process.exitCode = 1;
 }

@@ -38,6 +38,7 @@ export function settingsOf(rules: Rules, { name, group, mode }: WorldMonitor): S
     second_opinion_ms: mode === 'go' ? 0 : rules.secondOpinionMs,
     group_failover_ms: mode === 'go' ? 0 : rules.groupFailoverMs,
     ...(rules.unguarded.includes(name) && { snapshot_shrink_hold_ms: 0 }),
+    uplink: rules.uplinks[group],
     ...(isDistributed && { assignment_file: ASSIGNMENT_FILE }),
     ...(isDistributed && rules.groupsPerSite > 0 && site),
   };

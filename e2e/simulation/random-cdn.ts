@@ -3,12 +3,8 @@ import { integerBetween, oneOf, type Random } from '../../sim/seeded-random.ts';
 import type { CdnOptions } from './simulated-cdn.ts';
 import type { Rules } from './world.ts';
 
-/**
- * `groups` and `sites` have the usual settings, for which the docs promise times. `mixed` has any settings and
- * more kinds of faults, and is compared with a single monitor. `outages` is compared with legacy mode.
- * `snapshots` changes ports, addresses, names and URLs.
- */
-export const KINDS = ['groups', 'sites', 'mixed', 'outages', 'snapshots'] as const;
+/** README.md in this folder says what each kind draws. */
+export const KINDS = ['sequences', 'groups', 'sites', 'mixed', 'outages', 'snapshots'] as const;
 
 export type Kind = (typeof KINDS)[number];
 

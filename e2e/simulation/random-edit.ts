@@ -41,6 +41,9 @@ export class RandomEdit {
   readonly place: string;
   /** True if caches let only the monitors of their own place in. */
   readonly hasFirewalls: boolean;
+  /** The date of the newest snapshot, and the time at which it was taken. */
+  date = FIRST_SNAPSHOT.date;
+  #takenMs = 0;
   #isCutOff = false;
 
   constructor(seed: number) {
@@ -77,6 +80,10 @@ export class RandomEdit {
     this.timeline.add(plain({ ...options, hasFirewalls: this.hasFirewalls }));
     this.timeline.add(`new ${edits}: ${[...this.edits.keys()].join(' ')}`);
     this.timeline.add(`not prepared for the ${lacks}: ${unprepared.map(({ name }) => name).join(' ')}`);
+  }
+
+  get ageMs(): number {
+    return this.cdn.clock.nowMs - this.#takenMs;
   }
 
   takeSnapshot(): void {
@@ -116,6 +123,7 @@ export class RandomEdit {
 
   #publish(what: string, date: number, edits: RandomEdit['edits']): number {
     const snapshot = { ...FIRST_SNAPSHOT, date, edits };
+    [this.date, this.#takenMs] = [date, this.cdn.clock.nowMs];
     this.timeline.add(what);
     for (const { name } of this.cdn.document.groups) this.cdn.snapshots.set(name, snapshot);
     return date;

@@ -6,6 +6,7 @@ import { change, kill, starve } from './scenarios.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
 import { plain, Timeline } from './timeline.ts';
+import { ROOM_MS } from './world.ts';
 
 export type Fleet = 'groups' | 'legacy';
 
@@ -15,8 +16,6 @@ export type Phase = keyof typeof PHASES_MS;
 
 /** Possible changes, keyed by their line in the timeline. */
 type Changes = Readonly<Record<string, () => void>>;
-
-const ROOM_MS = 2;
 
 export function drawOptions(random: Random): CdnOptions {
   const perhaps = <Part>(share: number, part: Part): Part | null => (random() < share ? part : null);
@@ -68,11 +67,15 @@ export class RandomOutage {
     const random = seededRandom(seed);
     const options = drawOptions(random);
     const legacy = fleet === 'legacy' && inLegacyMode(options);
-    const cdn = new SimulatedCdn({ ...options, ...legacy, seed: ~seed, snapshotIntervalMs: 5000 });
+    const room = Object.fromEntries(Object.keys(options.groups).map((group) => [group, 'a']));
+    const places = options.roundTripMs === ROOM_MS ? room : {};
+    const cdn = new SimulatedCdn({ ...options, ...legacy, places, seed: ~seed, snapshotIntervalMs: 5000 });
     this.cdn = cdn;
     this.random = random;
     this.timeline = new Timeline(cdn.clock);
     this.sharesUplink = options.roundTripMs === ROOM_MS;
+    for (const cache of this.sharesUplink ? cdn.caches : [])
+      if (cache.cachegroup !== 'a1') cache.place = cache.cachegroup;
     const [share, refusal] = [
       pick(random, [0, 0, 0, 0.2, 0.2, 1]),
       pick(random, ['silent', 'forbidden'] as const),

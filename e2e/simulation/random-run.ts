@@ -3,13 +3,14 @@
 import { stackOf } from '../../common/log.ts';
 import { compareWithLegacy } from './beside-legacy.ts';
 import { checkEdit } from './edit-checks.ts';
-import { type Fail, LOST_OWNER_MS, Promises, SETTLED_MS } from './promises.ts';
+import { SETTLING_MS } from './exceptions.ts';
+import { type Fail, Judge } from './judge.ts';
 import type { Kind } from './random-cdn.ts';
 import { RandomEdit } from './random-edit.ts';
 import { RandomFaults } from './random-faults.ts';
 import { RandomOutage } from './random-outage.ts';
-import { Reference, SETTLING_MS } from './reference.ts';
-import { Truth } from './truth.ts';
+import { RandomSequence, type Step } from './random-sequence.ts';
+import { Reference } from './reference.ts';
 
 export interface RunResult {
   /** The first wrong verdict, with its timeline and the command that repeats it. Null if all were right. */
@@ -40,6 +41,10 @@ export async function runSeed(kind: Kind, seed: number): Promise<RunResult> {
 type Run = (fail: Fail) => Promise<RunResult['counts']>;
 
 function draw(kind: Kind, seed: number): [Pick<RandomFaults, 'cdn' | 'timeline'>, Run] {
+  if (kind === 'sequences') {
+    const sequence = new RandomSequence(seed);
+    return [sequence, (fail) => playSequence(sequence, fail)];
+  }
   if (kind === 'outages') {
     const outage = new RandomOutage(seed, 'groups');
     return [outage, (fail) => compareWithLegacy(outage, seed, fail)];
@@ -49,62 +54,65 @@ function draw(kind: Kind, seed: number): [Pick<RandomFaults, 'cdn' | 'timeline'>
     return [edit, (fail) => checkEdit(edit, fail)];
   }
   const faults = new RandomFaults(kind, seed);
-  return [faults, (fail) => (kind === 'mixed' ? compare : checkPromises)(faults, fail)];
+  return [faults, (fail) => (kind === 'mixed' ? playMixed : playFaults)(faults, fail)];
+}
+
+async function playSequence(sequence: RandomSequence, fail: Fail): Promise<RunResult['counts']> {
+  const { cdn, random } = sequence;
+  const judge = new Judge(cdn.start(), fail);
+  const play = async (steps: readonly Step[]): Promise<void> => {
+    for (const [what, apply, thenMs = 0] of steps) {
+      sequence.apply(what, apply);
+      judge.changed();
+      await cdn.run(thenMs);
+    }
+  };
+  await cdn.run(SETTLING_MS + 3000 * random());
+  for (let round = 0; round < ROUNDS; round++) {
+    await play(sequence.next());
+    // Some rounds outlast the failover.
+    await cdn.run((random() < 0.2 ? 75_000 : SETTLING_MS + 8000) - judge.truth.calmMs);
+  }
+  await play(sequence.last());
+  return judge.counts;
 }
 
 /** Applies one fault or several. Some overlap with the reaction to the one before. */
-async function strike(
-  faults: RandomFaults,
-  changed: () => void,
-  run: (ms: number) => Promise<unknown>,
-): Promise<void> {
-  const { random } = faults;
+async function strike(faults: RandomFaults, judge: Judge): Promise<void> {
+  const { cdn, random } = faults;
   for (let isLast = false; !isLast; ) {
     faults.next();
-    changed();
+    judge.changed();
     isLast = random() < (faults.kind === 'mixed' ? 0.45 : 0.65);
-    await run(faults.snapshotDueMs + (!isLast && random() < 0.7 ? 4000 * random() : 0));
+    await cdn.run(faults.snapshotDueMs + (!isLast && random() < 0.7 ? 4000 * random() : 0));
   }
 }
 
-async function checkPromises(faults: RandomFaults, fail: Fail): Promise<RunResult['counts']> {
+async function playFaults(faults: RandomFaults, fail: Fail): Promise<RunResult['counts']> {
   const { cdn, random } = faults;
   if (random() < 0.25) faults.startWithStatuses();
   if (random() < 0.1) faults.startWithDeadCachegroup();
-  const promises = new Promises(new Truth(cdn), fail);
-  await cdn.start().run(SETTLED_MS + 3000 * cdn.rules.families.length * (1 + random()));
-  promises.changed();
-  await promises.checkStarted();
+  const judge = new Judge(cdn.start(), fail);
+  await cdn.run(20_000 + 3000 * random());
   for (let round = 0; round < ROUNDS; round++) {
-    await strike(
-      faults,
-      () => promises.changed(),
-      (ms) => cdn.run(ms),
-    );
-    const struckMs = cdn.clock.nowMs;
-    for (const ms of [SETTLED_MS, LOST_OWNER_MS, SETTLED_MS + cdn.rules.groupFailoverMs]) {
-      await cdn.run(struckMs + ms - cdn.clock.nowMs);
-      if (promises.check(ms)) break;
-    }
+    await strike(faults, judge);
+    await cdn.run(17_000);
+    if (judge.isWaiting) await cdn.run(SETTLING_MS - 15_000);
   }
-  return promises.counts;
+  return judge.counts;
 }
 
-async function compare(faults: RandomFaults, fail: Fail): Promise<RunResult['counts']> {
+async function playMixed(faults: RandomFaults, fail: Fail): Promise<RunResult['counts']> {
   const { cdn, random } = faults;
-  const truth = new Truth(cdn);
-  const reference = new Reference(truth, fail);
-  const changed = (): void => {
-    truth.changed();
-    reference.changed();
-  };
+  const judge = new Judge(cdn, fail);
+  const reference = new Reference(judge, fail);
   cdn.start();
   if (random() < 0.5) faults.startWithSickCaches();
-  changed();
-  await reference.watch(SETTLING_MS);
-  for (let round = 0; round < ROUNDS; round++) {
-    await strike(faults, changed, (ms) => reference.watch(ms));
-    await reference.watch(SETTLING_MS + 6000 * random());
+  judge.changed();
+  for (let round = 0; round <= ROUNDS; round++) {
+    if (round > 0) await strike(faults, judge);
+    await cdn.run(SETTLING_MS + 6000 * (round === 0 ? 1 : 1 + random()));
+    await reference.compare();
   }
-  return reference.counts;
+  return new Map([...judge.counts, ...reference.counts]);
 }

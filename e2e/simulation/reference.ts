@@ -1,143 +1,128 @@
-/** Compares what the fleet serves to routers with what one legacy monitor on a perfect network serves. */
+/**
+ * The judge lets protections do what they are set to do. This checks that they do the same as on one legacy monitor
+ * with a perfect network, and so do the limits of delivery services.
+ */
 
 import assert from 'node:assert/strict';
-import { deliveryServiceId, groupName, monitorName } from '../../common/ids.ts';
-import {
-  type Comparison,
-  EXCEPTIONS,
-  SERVICE_EXCEPTIONS,
-  type ServedCache,
-  type Situation,
-} from './exceptions.ts';
-import type { Fail } from './promises.ts';
-import { askAll, READ_MS } from './router.ts';
-import { SERVICES } from './simulated-cache.ts';
+import { groupName, monitorName } from '../../common/ids.ts';
+import type { Fail, Judge } from './judge.ts';
+import { askAll, type CrStates } from './router.ts';
+import { SERVICES, type SimulatedCache } from './simulated-cache.ts';
 import { SimulatedMonitor } from './simulated-monitor.ts';
-import type { Truth } from './truth.ts';
+import { SERVICE_LIMIT_KBPS } from './simulated-traffic-ops.ts';
 
 export const REFERENCE = 'reference';
 
-/** The longest reaction: a stall, a failover, and then rates or `health.fall` over both IP families. */
-export const SETTLING_MS = 36_000;
-
-interface CrStates {
-  readonly caches: Readonly<Record<string, ServedCache>>;
-  readonly deliveryServices: Readonly<Record<string, { readonly isAvailable: boolean }>>;
-}
-
-const ABSENT: ServedCache = {
-  isAvailable: false,
-  ipv4Available: false,
-  ipv6Available: false,
-  status: 'absent',
-};
+/** These depend on the moments of earlier polls, which differ between monitors. */
+const BY_HISTORY = /too few did|- held until|share of 5xx/;
 
 export class Reference {
-  /** The number of verdicts that were equal, and that each exception has covered. */
+  /** The number of verdicts that were equal. */
   readonly counts = new Map<string, number>();
-  readonly #truth: Truth;
+  readonly #judge: Judge;
   readonly #monitor: SimulatedMonitor;
   readonly #fail: Fail;
-  /** The verdicts that have settled, by `monitor cache family`. They must hold until a cache changes. */
-  readonly #agreed = new Set<string>();
-  #caches = '';
-  #changedMs = 0;
 
-  constructor(truth: Truth, fail: Fail) {
-    this.#truth = truth;
+  constructor(judge: Judge, fail: Fail) {
+    this.#judge = judge;
     this.#fail = fail;
     const identity = { name: monitorName(REFERENCE), group: groupName(REFERENCE), mode: REFERENCE } as const;
-    this.#monitor = new SimulatedMonitor(truth.cdn, identity);
+    this.#monitor = new SimulatedMonitor(judge.truth.cdn, identity);
   }
 
-  /** Call it after each fault. */
-  changed(): void {
-    const { cdn } = this.#truth;
-    const exporters = cdn.caches.map(({ lacksPayload }) => lacksPayload(this.#monitor, 'ipv4'));
-    const caches = JSON.stringify([cdn.caches, exporters, cdn.snapshotOf(this.#monitor).date]);
-    if (caches !== this.#caches) this.#agreed.clear();
-    this.#caches = caches;
-    this.#changedMs = cdn.clock.nowMs;
-  }
-
-  /** Lets time pass, and reads all monitors as a router does. */
-  async watch(ms: number): Promise<void> {
-    const { cdn } = this.#truth;
-    for (let leftMs = ms; leftMs >= 0; leftMs -= READ_MS) {
-      const isSettled = cdn.clock.nowMs - this.#changedMs >= SETTLING_MS;
-      if (isSettled || this.#agreed.size > 0) await this.#read(isSettled);
-      await cdn.run(Math.min(leftMs, READ_MS));
-    }
-  }
-
-  async #read(isSettled: boolean): Promise<void> {
-    const [truth, reference] = [this.#truth, this.#monitor];
-    const { cdn } = truth;
-    // A `go` monitor imitates another program, so its verdicts are not checked.
-    const monitors = cdn.monitors.filter(({ mode }) => mode !== 'go');
-    const [wanted, ...answers] = await askAll(cdn, [reference, ...monitors], '/publish/CrStates');
+  /** Call it once the monitors have had their time after the last fault. */
+  async compare(): Promise<void> {
+    const { truth } = this.#judge;
+    const monitors = truth.running.filter(({ mode }) => mode !== 'go');
+    const [wanted, ...answers] = await askAll(truth.cdn, [this.#monitor, ...monitors], '/publish/CrStates');
     assert.equal(wanted?.status, 200, 'the reference serves');
     const expected: CrStates = JSON.parse(wanted.body);
     for (const [index, monitor] of monitors.entries()) {
-      const answer = answers[index];
-      const situation = { cdn, truth, monitor, reference, heard: truth.heardBy(monitor) };
-      if (answer?.status === 200) this.#compare(situation, JSON.parse(answer.body), expected, isSettled);
-      else if (answer && isSettled && 2 * truth.responding(monitor).length > cdn.caches.length) {
-        const text = `${monitor.name} reaches most caches, but answers ${answer.status}: ${monitor.refusal}`;
-        const hasAllPaths = cdn.caches.every((cache) => truth.isOpen(monitor, cache));
-        if (hasAllPaths) this.#fail(monitor.name, '', text);
-      }
+      if (answers[index]?.status !== 200) continue;
+      const served: CrStates = JSON.parse(answers[index].body);
+      const differing = truth.cdn.caches.filter(
+        ({ name }) => served.caches[name]?.isAvailable !== expected.caches[name]?.isAvailable,
+      );
+      this.#compareCaches(monitor, served, expected, differing);
+      // A delivery service follows from all its caches, and a flaky one fails other polls on each monitor.
+      if (differing.length === 0 && !truth.cdn.caches.some(({ state }) => state === 'flaky'))
+        this.#compareServices(monitor, served, expected);
     }
   }
 
-  #compare(situation: Situation, states: CrStates, wanted: CrStates, isSettled: boolean): void {
-    const { cdn, monitor } = situation;
-    let areCachesRight = true;
-    for (const cache of cdn.caches) {
-      const [served = ABSENT, expected = ABSENT] = [states.caches[cache.name], wanted.caches[cache.name]];
-      for (const family of cdn.rules.families)
-        if (!this.#compareCache({ ...situation, cache, family, served, expected, isSettled }))
-          areCachesRight = false;
-    }
-    // A delivery service follows from all its caches.
-    for (const service of isSettled && areCachesRight ? SERVICES.map(deliveryServiceId) : []) {
-      const [served, expected] = [states, wanted].map((one) => one.deliveryServices[service]?.isAvailable);
-      const text = `${monitor.name} has delivery service ${service} ${upOrDown(served)}, unlike the reference`;
-      const exception = SERVICE_EXCEPTIONS.find(({ applies }) => applies({ ...situation, service }));
-      if (served === expected) this.#count(`service ${upOrDown(served)}`);
-      else if (served && exception !== undefined) this.#count(exception.reason);
-      else this.#fail(monitor.name, '', text);
+  #compareCaches(
+    monitor: SimulatedMonitor,
+    served: CrStates,
+    expected: CrStates,
+    differing: readonly SimulatedCache[],
+  ): void {
+    const { caches, rules } = this.#judge.truth.cdn;
+    for (const cache of caches) {
+      // A minimum counts the other caches.
+      const isCounted = ({ cachegroup }: SimulatedCache): boolean =>
+        cachegroup === cache.cachegroup || rules.protection.cdnMinPercent !== undefined;
+      const texts = [served, expected].map((one) => one.caches[cache.name]?.status);
+      const mayBeEjected = cache.errorShare > 0 && rules.protection.maxErrorPercent !== undefined;
+      if (!caches.filter(isCounted).every((one) => this.#isMeasured(monitor, one))) continue;
+      if (!differing.includes(cache))
+        this.#count(`cache ${upOrDown(served.caches[cache.name]?.isAvailable)}`);
+      else if (!mayBeEjected && !differing.some((one) => isCounted(one) && hasHistory(one, served, expected)))
+        this.#fail(
+          monitor.name,
+          cache.name,
+          `${monitor.name} has ${cache.name} "${texts.join('"; the reference: "')}"`,
+        );
     }
   }
 
-  /** Returns true if the verdict has to be equal, and is. */
-  #compareCache(comparison: Comparison): boolean {
-    const { monitor, cache, family, served, expected, isSettled } = comparison;
-    const key = `${monitor.name} ${cache.name} ${family}`;
-    if (!this.#agreed.delete(key) && !isSettled) return false;
-    const exception = EXCEPTIONS.find(({ applies }) => applies(comparison));
-    if (exception !== undefined) {
-      this.#count(exception.reason);
-      return false;
+  #compareServices(monitor: SimulatedMonitor, served: CrStates, expected: CrStates): void {
+    const { truth } = this.#judge;
+    const { caches, rules } = truth.cdn;
+    const busy = caches.filter(({ videoKbps }) => videoKbps > SERVICE_LIMIT_KBPS);
+    // Go's routes carry no sums.
+    const isCounted = (cache: SimulatedCache): boolean =>
+      truth.heardBy(monitor).some((one) => one.mode === monitor.mode && truth.isOpen(one, cache)) &&
+      rules.modes[`${truth.ownerOf(cache)}-0`] !== 'go';
+    for (const service of SERVICES) {
+      const [isUp, mustBeUp] = [served, expected].map((one) => one.deliveryServices[service]?.isAvailable);
+      // Legacy mode follows any peer, and the reference's average may notice later that the traffic has dropped.
+      const isLimited = rules.hasStatPolls && service === 'video';
+      const isExcused = isUp && (monitor.mode === 'legacy' || (isLimited && !busy.some(isCounted)));
+      const text = `${monitor.name} has delivery service ${service} ${upOrDown(isUp)}, unlike the reference`;
+      if (isUp === mustBeUp) this.#count(`service ${upOrDown(isUp)}`);
+      else if (!isExcused) this.#fail(monitor.name, '', text);
     }
-    const isUp = served[`${family}Available`];
-    const hasSameFamilies =
-      served.ipv4Available === expected.ipv4Available && served.ipv6Available === expected.ipv6Available;
-    if (
-      hasSameFamilies ? served.isAvailable === expected.isAvailable : isUp === expected[`${family}Available`]
-    ) {
-      this.#count(`cache ${upOrDown(isUp)}`);
-      this.#agreed.add(key);
-      return true;
-    }
-    const text = `${monitor.name} has ${cache.name} ${upOrDown(isUp)} over ${family}: "${served.status}"; the reference: "${expected.status}"`;
-    this.#fail(monitor.name, cache.name, text);
-    return false;
+  }
+
+  /** Returns true if the monitor can know as much of a cache as the reference does. */
+  #isMeasured(monitor: SimulatedMonitor, cache: SimulatedCache): boolean {
+    const { truth } = this.#judge;
+    const { families, pollingProtocols } = truth.cdn.rules;
+    const isExcused = families.some((family) => {
+      const exception = this.#judge.exceptionFor(monitor, cache, family);
+      return exception !== undefined && exception.ground !== 'a setting';
+    });
+    const isCurrent = (one: SimulatedMonitor): boolean =>
+      truth.cdn.snapshotOf(one) === truth.cdn.snapshotOf(this.#monitor);
+    const mayPoll = ({ mode, group }: SimulatedMonitor): boolean =>
+      mode !== 'go' || group === truth.ownerOf(cache);
+    return (
+      !isExcused &&
+      !['flaky', 'slow', 'trickling'].includes(cache.state) &&
+      truth.statusOf(cache) !== 'missing' &&
+      (cache.silentFamily === null || Object.keys(pollingProtocols).length === 0) &&
+      truth.running.every(isCurrent) &&
+      truth.heardBy(monitor).some((one) => truth.isOpen(one, cache) && mayPoll(one)) &&
+      (monitor.mode === 'distributed' || truth.isOpen(monitor, cache))
+    );
   }
 
   #count(what: string): void {
     this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
   }
 }
+
+const hasHistory = ({ name }: SimulatedCache, ...answers: readonly CrStates[]): boolean =>
+  answers.some(({ caches }) => BY_HISTORY.test(caches[name]?.status ?? ''));
 
 const upOrDown = (isAvailable?: boolean): string => (isAvailable ? 'up' : 'down');

@@ -8,6 +8,39 @@ export interface Answer {
   readonly body: string;
 }
 
+/** A cache in `/publish/CrStates`. */
+export interface ServedCache {
+  readonly isAvailable: boolean;
+  readonly ipv4Available: boolean;
+  readonly ipv6Available: boolean;
+  readonly status: string;
+}
+
+export interface CrStates {
+  readonly caches: Readonly<Record<string, ServedCache>>;
+  readonly deliveryServices: Readonly<Record<string, { readonly isAvailable: boolean }>>;
+}
+
+/** Requests a route of a monitor. `done` gets the answer while the CDN runs, unless the monitor is dead. */
+export function ask(
+  cdn: SimulatedCdn,
+  { machine }: SimulatedMonitor,
+  target: string,
+  done: (answer: Answer) => void,
+): void {
+  const accept = machine.listeners.get(PORTS.http);
+  if (accept === undefined) return;
+  const chunks: Buffer[] = [];
+  const route: Route = { client: 'router', fate: () => 'open', delayMs: () => 0, accept };
+  const connection = new Connection(cdn.clock, route, (packet) => {
+    if (packet === 'open') return connection.send('server', Buffer.from(`GET ${target} HTTP/1.0\r\n\r\n`));
+    if (typeof packet !== 'string') return void chunks.push(packet);
+    connection.close('client');
+    const [, status, body] = /^\S+ (\d+).*?\r\n\r\n(.*)/s.exec(Buffer.concat(chunks).toString()) ?? [];
+    if (body !== undefined) done({ status: Number(status), body });
+  });
+}
+
 /** Requests a route of each monitor at the same moment. A dead or stalled monitor gives null. */
 export async function askAll(
   cdn: SimulatedCdn,
@@ -15,27 +48,14 @@ export async function askAll(
   target: string,
   withinMs = 0,
 ): Promise<(Answer | null)[]> {
-  const responses = monitors.map(({ machine }) => {
-    const chunks: Buffer[] = [];
-    const accept = machine.listeners.get(PORTS.http);
-    if (accept === undefined) return chunks;
-    const route: Route = { client: 'router', fate: () => 'open', delayMs: () => 0, accept };
-    const connection = new Connection(cdn.clock, route, (packet) => {
-      if (packet === 'open') connection.send('server', Buffer.from(`GET ${target} HTTP/1.0\r\n\r\n`));
-      else if (typeof packet === 'string') connection.close('client');
-      else chunks.push(packet);
-    });
-    return chunks;
-  });
+  const answers = new Map<SimulatedMonitor, Answer>();
+  for (const monitor of monitors) ask(cdn, monitor, target, (answer) => answers.set(monitor, answer));
   await cdn.run(withinMs);
-  return responses.map((chunks) => {
-    const [, status, body] = /^\S+ (\d+).*?\r\n\r\n(.*)/s.exec(Buffer.concat(chunks).toString()) ?? [];
-    return body === undefined ? null : { status: Number(status), body };
-  });
+  return monitors.map((monitor) => answers.get(monitor) ?? null);
 }
 
 export const READ_MS = 2000;
-const CR_CONFIG_MS = 60_000;
+export const CR_CONFIG_MS = 60_000;
 /** A monitor that has not answered by then has missed its turn. */
 const TIMEOUT_MS = 1000;
 
@@ -49,7 +69,7 @@ interface CrConfig {
 
 /** Does what Traffic Router does. It reaches every monitor, asks them in turn, and uses only answers with 200. */
 export class Router {
-  /** The monitor whose states it has, and the date of the snapshot that this followed then. */
+  /** The monitor whose states it has, and the date of the CrConfig that this served then. */
   source: SimulatedMonitor | null = null;
   sourceDate = 0;
   readonly #cdn: SimulatedCdn;
@@ -88,13 +108,11 @@ export class Router {
       const [answer] = await askAll(this.#cdn, [monitor], route, TIMEOUT_MS);
       return answer?.status === 200 ? answer.body : null;
     };
-    const date = Number(monitor.monitoring.snapshots.id);
     const states = await get('/publish/CrStates');
-    if (states !== null)
-      [this.#states, this.source, this.sourceDate] = [JSON.parse(states).caches, monitor, date];
-    const config = startMs < this.#crConfigDueMs ? null : await get('/publish/CrConfig');
-    if (config !== null) {
-      const next: CrConfig = JSON.parse(config);
+    if (states !== null) [this.#states, this.source] = [JSON.parse(states).caches, monitor];
+    const next: CrConfig | null = JSON.parse((await get('/publish/CrConfig')) ?? 'null');
+    if (states !== null && next !== null) this.sourceDate = next.stats.date;
+    if (next !== null && startMs >= this.#crConfigDueMs) {
       if (next.stats.date > this.#crConfig.stats.date) this.#crConfig = next;
       this.#crConfigDueMs = startMs + this.#crConfigMs;
     }

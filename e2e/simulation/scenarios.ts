@@ -1,6 +1,7 @@
 /** Steps that scenarios in a simulated CDN share. */
 
 import assert from 'node:assert/strict';
+import type { CacheName } from '../../common/ids.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
@@ -39,6 +40,10 @@ export function behindFirewalls(cdn: SimulatedCdn): SimulatedCdn {
   cdn.pathOf = ({ group }, { site }) => (group === site ? 'open' : 'silent');
   return cdn;
 }
+
+/** Returns the names that begin with `prefix`. */
+export const cachesOf = ({ caches }: SimulatedCdn, prefix: string): CacheName[] =>
+  caches.map(({ name }) => name).filter((name) => name.startsWith(prefix));
 
 /** Changes the caches whose names begin with `prefix`. */
 export function change({ caches }: SimulatedCdn, prefix: string, values: Partial<SimulatedCache>): void {

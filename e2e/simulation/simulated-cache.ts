@@ -1,7 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { response } from './plain-http.ts';
-import { addressOf, type Edit, type World, type WorldMonitor } from './world.ts';
+import { addressOf, type Edit, placeOf, type World, type WorldMonitor } from './world.ts';
 
 export type CacheHealth =
   | 'healthy'
@@ -45,8 +45,10 @@ export class SimulatedCache {
   /** Its cachegroup in the first snapshot. */
   readonly firstCachegroup: string;
   cachegroup: string;
-  /** The group that is near it. */
+  /** The group that owns it at the start. */
   readonly site: string;
+  /** The default is the place of that group. */
+  place: string;
   state: CacheHealth = 'healthy';
   /** A load above 25 violates its threshold. */
   load = 1;
@@ -74,6 +76,7 @@ export class SimulatedCache {
     this.name = place.name;
     this.firstCachegroup = this.cachegroup = place.cachegroup;
     this.site = place.site;
+    this.place = placeOf(world.rules, place.site);
     this.addresses = { ipv4: addressOf('cache', index), ipv6: `2001:db8::1:${index.toString(16)}` };
     this.newAddresses = { ipv4: addressOf('movedCache', index), ipv6: `2001:db8::2:${index.toString(16)}` };
     this.#countedMs = world.clock.nowMs;

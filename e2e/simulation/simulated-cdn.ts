@@ -6,7 +6,15 @@ import { Connection, type Endpoint } from './machine/connection.ts';
 import { SimulatedCache } from './simulated-cache.ts';
 import { SimulatedMonitor } from './simulated-monitor.ts';
 import { type NetworkWorld, SimulatedNetwork } from './simulated-network.ts';
-import { addressOf, CDN, PORTS, type Rules, type SimulatedSnapshot, type WorldMonitor } from './world.ts';
+import {
+  addressOf,
+  CDN,
+  PORTS,
+  ROOM_MS,
+  type Rules,
+  type SimulatedSnapshot,
+  type WorldMonitor,
+} from './world.ts';
 
 export interface CdnOptions extends Partial<Rules> {
   /** The members and the cachegroups of each group, with the number of caches in each. */
@@ -37,6 +45,9 @@ const RULES: Rules = {
   queryTimeMs: 0,
   groupsPerSite: 0,
   pollingProtocols: {},
+  places: {},
+  uplinks: {},
+  hasNat: false,
   modes: {},
   unguarded: [],
   clockErrorMs: 3_600_000,
@@ -66,6 +77,9 @@ export class SimulatedCdn implements NetworkWorld {
   /** True if a restarted monitor finds its backups, holds and history, and has the same clock. */
   keepsDisks = false;
   packetLoss = 0;
+  readonly uplinkLoss = new Map<string, number>();
+  /** False for a monitor whose place is cut off from the router. */
+  reachesRouter: (monitor: SimulatedMonitor) => boolean = () => true;
   roundTripMs: NetworkWorld['roundTripMs'];
   canConnect: NetworkWorld['canConnect'] = () => true;
   reachesTrafficOps: NetworkWorld['reachesTrafficOps'] = () => true;
@@ -78,7 +92,7 @@ export class SimulatedCdn implements NetworkWorld {
   constructor({ groups, redundancy = 'All', roundTripMs = 300, seed = 1, ...rules }: CdnOptions) {
     this.random = seededRandom(seed);
     this.rules = { ...RULES, ...(rules.protection && { clockErrorMs: SYNCHRONIZED_ERROR_MS }), ...rules };
-    this.roundTripMs = (site, other) => (site === other ? 2 : roundTripMs);
+    this.roundTripMs = (place, other) => (place === other ? ROOM_MS : roundTripMs);
     const places = Object.entries(groups).flatMap(([site, { cachegroups }]) =>
       Object.entries(cachegroups).flatMap(([cachegroup, length]) =>
         Array.from({ length }, (_, index) => ({

@@ -11,7 +11,7 @@ import type { Connection, Endpoint } from './machine/connection.ts';
 import { type DiskFile, Machine } from './machine/machine.ts';
 import { TrafficMonitor } from './machine/program.ts';
 import { ASSIGNMENT_FILE, assignmentOf, FIXED_FILES, settingsOf } from './monitor-files.ts';
-import type { Mode, World, WorldMonitor } from './world.ts';
+import { type Mode, placeOf, type World, type WorldMonitor } from './world.ts';
 
 export interface MonitorWorld extends World {
   /** True if connections to a dead monitor are refused, false if they time out. */
@@ -33,6 +33,7 @@ const BUILD = {
 export class SimulatedMonitor implements WorldMonitor {
   readonly name: MonitorName;
   readonly group: GroupName;
+  readonly place: string;
   readonly mode: Mode;
   readonly startedMs: number;
   readonly machine: Machine;
@@ -52,6 +53,7 @@ export class SimulatedMonitor implements WorldMonitor {
     this.#world = world;
     this.name = name;
     this.group = group;
+    this.place = placeOf(rules, group);
     this.mode = mode;
     this.startedMs = clock.nowMs;
     const fresh = {
@@ -111,7 +113,7 @@ export class SimulatedMonitor implements WorldMonitor {
   get refusal(): string | null {
     const { monitoring } = this;
     return this.machine.read(
-      () => monitoring.gateClosedReason() ?? monitoring.distributed?.blindReason ?? null,
+      () => monitoring.gateClosedReason() ?? monitoring.distributed?.blindness.reason ?? null,
     );
   }
 

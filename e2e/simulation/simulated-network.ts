@@ -8,15 +8,17 @@ import { plainServer, response, targetOf } from './plain-http.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { MonitorWorld, SimulatedMonitor } from './simulated-monitor.ts';
 import { SimulatedTrafficOps } from './simulated-traffic-ops.ts';
-import { addressOf, NEW_PATH, type PathState, PORTS, type SimulatedSnapshot } from './world.ts';
+import { addressOf, NEW_PATH, type PathState, PORTS, placeOf, type SimulatedSnapshot } from './world.ts';
 
 export interface NetworkWorld extends MonitorWorld {
   readonly caches: readonly SimulatedCache[];
   readonly monitors: readonly SimulatedMonitor[];
   /** The share of the packets between two places that is lost. */
   readonly packetLoss: number;
+  /** The same for the uplinks of single places. */
+  readonly uplinkLoss: ReadonlyMap<string, number>;
   snapshotOf(monitor: SimulatedMonitor): SimulatedSnapshot;
-  roundTripMs(site: string, other: string): number;
+  roundTripMs(place: string, other: string): number;
   /** Returns true if one monitor can open connections to another. */
   canConnect(from: SimulatedMonitor, to: SimulatedMonitor): boolean;
   reachesTrafficOps(from: SimulatedMonitor): boolean;
@@ -44,6 +46,8 @@ export class SimulatedNetwork {
   /** What each monitor has served to the others, by route. */
   readonly traffic = new Map<MonitorName, Map<string, Traffic>>();
   readonly #world: NetworkWorld;
+  /** The address that the requests of each monitor come from. */
+  readonly #clients = new Map<MonitorName, string>();
   /** Keyed by address. */
   readonly #servers = new Map<string, (from: SimulatedMonitor, port: number) => Server>();
 
@@ -51,7 +55,7 @@ export class SimulatedNetwork {
     this.#world = world;
     const trafficOps = new SimulatedTrafficOps(world, world.caches);
     this.#servers.set(addressOf('trafficOps'), (from) => ({
-      place: from.group,
+      place: from.place,
       fate: () => (world.reachesTrafficOps(from) ? 'open' : 'refused'),
       accept: plainServer((target, send) => send(trafficOps.answer(target, from, world.snapshotOf(from)))),
     }));
@@ -60,11 +64,14 @@ export class SimulatedNetwork {
         for (const host of [cache.addresses[family], cache.newAddresses[family]])
           this.#servers.set(host, (from, port) => this.#cache(from, cache, family, host, port));
     for (const [index, { name: group, members }] of world.document.groups.entries()) {
-      for (const { name, host } of members)
-        this.#servers.set(host, (from, port) => this.#monitor(from, name, group, port));
+      const place = placeOf(world.rules, group);
+      for (const { name, host } of members) {
+        this.#servers.set(host, (from, port) => this.#monitor(from, name, place, port));
+        this.#clients.set(name, world.rules.hasNat ? addressOf('nat', index) : host);
+      }
       // The balancer of a site does not know which monitors are dead.
       this.#servers.set(addressOf('site', index), (from, port) =>
-        this.#monitor(from, oneOf(world.random, members)?.name as MonitorName, group, port),
+        this.#monitor(from, oneOf(world.random, members)?.name as MonitorName, place, port),
       );
     }
   }
@@ -74,11 +81,13 @@ export class SimulatedNetwork {
     const world = this.#world;
     const server = this.#servers.get(host)?.(from, port);
     if (server === undefined) throw new Error(`the simulated network has no host ${host}`);
-    const place = from.mode === 'reference' ? server.place : from.group;
-    const isLost = (): boolean => place !== server.place && world.random() < world.packetLoss;
+    const place = from.mode === 'reference' ? server.place : from.place;
+    const lossAt = (one: string): number => world.uplinkLoss.get(one) ?? world.packetLoss;
+    const isLost = (): boolean =>
+      place !== server.place && world.random() < Math.max(lossAt(place), lossAt(server.place));
     return {
       ...server,
-      client: from.name,
+      client: this.#clients.get(from.name) ?? from.name,
       fate: () => (isLost() ? 'silent' : server.fate()),
       delayMs: () => Math.round((world.roundTripMs(place, server.place) / 2) * (1 + world.random() / 20)),
     };
@@ -88,10 +97,10 @@ export class SimulatedNetwork {
     const world = this.#world;
     const path = (): PathState => (from.mode === 'reference' ? 'open' : world.pathOf(from, cache, family));
     return {
-      place: cache.site,
+      place: cache.place,
       fate: () => {
         const way = path();
-        if (way === 'silent' || way === 'refused') return way;
+        if (way !== 'open' && way !== 'forbidden') return way;
         if (host === cache.newAddresses[family] && cache.lacks.includes('address')) return 'silent';
         if (port === PORTS.newHttp && cache.lacks.includes('port')) return 'refused';
         const isHanging = cache.state === 'hanging' && port === PORTS.service;

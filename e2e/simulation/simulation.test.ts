@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { SETTLING_MS } from './exceptions.ts';
+import { type Fail, Judge } from './judge.ts';
 import { runSeed } from './random-run.ts';
-import { Reference, SETTLING_MS } from './reference.ts';
+import { Reference } from './reference.ts';
 import { askAll } from './router.ts';
 import { assertDown, kill, started } from './scenarios.ts';
 import { FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
 import { SERVICE_LIMIT_KBPS } from './simulated-traffic-ops.ts';
-import { Truth } from './truth.ts';
 
 it('a seed repeats exactly, whatever ran before it', async () => {
   const first = await runSeed('mixed', 7);
@@ -29,10 +30,11 @@ it('a monitor that restarts on its disk keeps its clock, so its backups are stil
 it('a delivery service over its limit is down on the fleet and on the reference', async () => {
   const groups = { a: { members: 1, cachegroups: { a1: 2 } }, b: { members: 1, cachegroups: { b1: 2 } } };
   const cdn = new SimulatedCdn({ groups, hasStatPolls: true }).start();
-  const reference = new Reference(new Truth(cdn), (_monitor, _cache, text) => assert.fail(text));
+  const fail: Fail = (_monitor, _cache, text) => assert.fail(text);
+  const reference = new Reference(new Judge(cdn, fail), fail);
   for (const cache of cdn.caches) cache.videoKbps = SERVICE_LIMIT_KBPS / 3;
-  reference.changed();
-  await reference.watch(SETTLING_MS);
+  await cdn.run(SETTLING_MS + 6000);
+  await reference.compare();
   assert.deepEqual(Object.fromEntries(reference.counts), {
     'cache up': 8,
     'service up': 2,

@@ -1,72 +1,172 @@
+import { cachegroupName } from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
-import { SERVICE_LIMIT_KBPS } from './simulated-traffic-ops.ts';
+import { ROOM_MS, type SimulatedSnapshot } from './world.ts';
 
-/** What a monitor is able to know, by the state of the simulated network. It shares no code with the monitor. */
+/** `overloaded` shows only in rates or statistics, and `unfit` in any answer. A `flaky` cache may be used or not. */
+export type Health = 'healthy' | 'flaky' | 'overloaded' | 'unfit' | 'dead';
+
+/** A longer stall is a pause, and a shorter one a lack of CPU. */
+const PAUSE_MS = 1200;
+
+/** What is true of the network, the caches and the machines. It reads nothing inside a monitor. */
 export class Truth {
   readonly cdn: SimulatedCdn;
-  /** The last time at which a monitor's path to a cachegroup was closed, by `monitor cachegroup`. */
-  readonly #closedMs = new Map<string, number>();
+  /** The times of the last change of anything, and of the last snapshot. */
+  changedMs: number;
+  snapshotMs = Number.NEGATIVE_INFINITY;
+  /** The monitors in the assignment, and those of them that are neither dead nor paused. */
+  members: readonly SimulatedMonitor[] = [];
+  running: readonly SimulatedMonitor[] = [];
+  /** The newest snapshot that Traffic Ops has given any of them. */
+  newest: SimulatedSnapshot | undefined;
+  readonly #pausedUntilMs = new Map<SimulatedMonitor, number>();
+  /** The caches to which each process has ever had an open path. */
+  readonly #opened = new Map<SimulatedMonitor, Set<SimulatedCache>>();
+  /** Those whose paths were closed already when it last reached anything outside its building. */
+  readonly #closed = new Map<SimulatedMonitor, readonly SimulatedCache[]>();
+  readonly #heard = new Map<SimulatedMonitor, readonly SimulatedMonitor[]>();
+  #state = '';
+  #dates = '';
 
   constructor(cdn: SimulatedCdn) {
     this.cdn = cdn;
+    this.changedMs = cdn.clock.nowMs;
+    this.update();
   }
 
-  /** Call it after each fault. */
-  changed(): void {
-    const { caches, clock, monitors } = this.cdn;
-    for (const cache of caches) {
-      for (const monitor of monitors) {
-        const path = `${monitor.name} ${cache.cachegroup}`;
-        const isOpen = this.isOpen(monitor, cache);
-        if (!isOpen || this.#closedMs.get(path) === Number.POSITIVE_INFINITY)
-          this.#closedMs.set(path, isOpen ? clock.nowMs : Number.POSITIVE_INFINITY);
-      }
+  get calmMs(): number {
+    return this.cdn.clock.nowMs - this.changedMs;
+  }
+
+  /** Looks at the world again. */
+  update(): void {
+    const { cdn } = this;
+    const { nowMs } = cdn.clock;
+    for (const one of cdn.alive)
+      if (one.machine.stalledUntilMs - nowMs > PAUSE_MS)
+        this.#pausedUntilMs.set(one, one.machine.stalledUntilMs);
+    this.members = cdn.monitors.filter(({ group }) => cdn.document.groups.some(({ name }) => name === group));
+    this.running = this.members.filter((one) => one.isAlive && (this.#pausedUntilMs.get(one) ?? 0) <= nowMs);
+    for (const snapshot of this.running.map((one) => cdn.snapshotOf(one)))
+      if (snapshot.date > (this.newest?.date ?? 0)) this.newest = snapshot;
+    const dates = JSON.stringify([...cdn.snapshots].map(([name, { date }]) => [name, date]));
+    if (dates !== this.#dates && this.#state !== '') this.snapshotMs = nowMs;
+    this.#dates = dates;
+    const state = JSON.stringify([
+      ...[dates, cdn.document, cdn.packetLoss, [...cdn.uplinkLoss]],
+      cdn.caches.map((cache) => [cache.state, cache.load, cache.errorShare, cache.videoKbps]),
+      cdn.caches.map((cache) => cdn.rules.families.map((family) => this.healthOf(cache, family))),
+      this.running.map((one) => [
+        ...[one.name, one.startedMs, cdn.reachesRouter(one)],
+        this.running.map((other) => cdn.canConnect(one, other)),
+        cdn.caches.map((cache) => cdn.pathOf(one, cache, 'ipv4') + cdn.congestionMs(one, cache)),
+      ]),
+    ]);
+    if (state === this.#state) return;
+    this.#state = state;
+    this.changedMs = nowMs;
+    this.#heard.clear();
+    for (const one of this.running) {
+      const open = cdn.caches.filter((cache) => this.isOpen(one, cache));
+      const opened = new Set([...(this.#opened.get(one) ?? []), ...open]);
+      const closed = [...opened].filter((cache) => !open.includes(cache));
+      this.#opened.set(one, opened);
+      if ([...this.heardBy(one), ...this.answering([one])].some(({ place }) => place !== one.place))
+        this.#closed.set(one, closed);
     }
   }
 
-  /**
-   * Returns the monitors that one hears: itself, directly, or through a third. Go's routes pass nothing on, and
-   * no monitor passes on news `about` a cache that its snapshot lacks.
-   */
-  heardBy(monitor: SimulatedMonitor, about?: SimulatedCache): readonly SimulatedMonitor[] {
-    const { alive, canConnect, clock } = this.cdn;
-    const running = alive.filter(({ machine }) => machine.stalledUntilMs <= clock.nowMs);
-    const direct = monitor.isAlive ? running.filter((other) => canConnect(monitor, other)) : [];
-    if (monitor.mode !== 'distributed') return direct;
-    const relays = direct.filter(({ mode }) => mode === 'distributed');
-    const knows = (third: SimulatedMonitor): boolean =>
-      about === undefined || this.cdn.snapshotOf(third).statuses.get(about.name) !== 'missing';
-    return running.filter((other) => relays.some((third) => knows(third) && canConnect(third, other)));
+  statusOf({ name }: SimulatedCache, snapshot = this.newest): string {
+    return snapshot?.statuses.get(name) ?? 'REPORTED';
   }
 
-  /** The caches whose traffic exceeds the limit of a delivery service. */
-  get overLimit(): readonly SimulatedCache[] {
-    return this.cdn.caches.filter(({ videoKbps }) => videoKbps > SERVICE_LIMIT_KBPS);
+  healthOf(cache: SimulatedCache, family: Family = 'ipv4'): Health {
+    const { format, hasStatPolls, queryTimeMs, timeoutMs } = this.cdn.rules;
+    const { state } = cache;
+    const lacksPayload = this.cdn.monitors.some((one) => cache.lacksPayload(one, family));
+    if (['silent', 'refusing', 'erroring', 'hanging', 'frozen', 'trickling'].includes(state)) return 'dead';
+    if (cache.silentFamily === family || lacksPayload) return 'dead';
+    const isSlow = state === 'slow' && queryTimeMs > 0;
+    // The round trips to a far owner take more of the timeout than a slow cache leaves.
+    const isLate = (one: SimulatedMonitor): boolean =>
+      one.group === this.ownerOf(cache) && 8 * this.cdn.roundTripMs(one.place, cache.place) > timeoutMs;
+    if (state === 'flaky' || (state === 'slow' && !isSlow && this.cdn.monitors.some(isLate))) return 'flaky';
+    if (cache.load > 25 || isSlow || (state === 'withdrawn' && format === 'astats')) return 'unfit';
+    return state === 'full' || (cache.hasFailedDisk && hasStatPolls) ? 'overloaded' : 'healthy';
   }
 
-  isOpen(monitor: SimulatedMonitor, cache: SimulatedCache): boolean {
-    return this.cdn.pathOf(monitor, cache, 'ipv4') === 'open';
+  isOpen(monitor: SimulatedMonitor, cache: SimulatedCache, family: Family = 'ipv4'): boolean {
+    const hasFamily = family === 'ipv4' || this.cdn.rules.pollingProtocols[monitor.group] === undefined;
+    return hasFamily && this.cdn.pathOf(monitor, cache, family) === 'open';
   }
 
-  /** Returns true if a monitor has had an answer from a cachegroup, and its path has been open since. */
-  hasReached(monitor: SimulatedMonitor, cachegroup: string): boolean {
-    return (
-      (monitor.answeredMs.get(cachegroup) ?? 0) > (this.#closedMs.get(`${monitor.name} ${cachegroup}`) ?? 0)
-    );
+  /** Returns true if a monitor's path to a cache is open, and fast enough. */
+  reaches(monitor: SimulatedMonitor, cache: SimulatedCache, family: Family = 'ipv4'): boolean {
+    return this.isOpen(monitor, cache, family) && this.cdn.congestionMs(monitor, cache) === 0;
   }
 
-  /** Returns the caches in service that send a monitor their payloads. */
-  responding(monitor: SimulatedMonitor, family: Family = 'ipv4'): readonly SimulatedCache[] {
+  /** Returns true if a process has never had an open path to a cache, or no answer from its cachegroup. */
+  isHidden(cache: SimulatedCache, monitor: SimulatedMonitor): boolean {
+    return this.#opened.get(monitor)?.has(cache) !== true || !monitor.answeredMs.has(cache.cachegroup);
+  }
+
+  /** Returns true if a monitor had lost its path to a cache while it still reached something outside its building. */
+  wasLostEarlier(cache: SimulatedCache, monitor: SimulatedMonitor): boolean {
+    return this.#closed.get(monitor)?.includes(cache) === true;
+  }
+
+  /** Returns the caches in service that send any of these monitors their payloads. */
+  answering(monitors: readonly SimulatedMonitor[], family: Family = 'ipv4'): readonly SimulatedCache[] {
     return this.cdn.caches.filter(
       (cache) =>
-        monitor.monitoring.states.get(cache.name)?.monitored.status === 'REPORTED' &&
-        this.isOpen(monitor, cache) &&
-        ['healthy', 'withdrawn', 'full', 'slow'].includes(cache.state) &&
-        cache.silentFamily !== family &&
-        !cache.lacksPayload(monitor, family),
+        this.statusOf(cache) === 'REPORTED' &&
+        !['dead', 'flaky'].includes(this.healthOf(cache, family)) &&
+        monitors.some((one) => this.isOpen(one, cache, family)),
     );
+  }
+
+  /** Returns the monitors whose news a monitor can fetch: itself, directly, or through one that passes news on. */
+  heardBy(monitor: SimulatedMonitor): readonly SimulatedMonitor[] {
+    const { running, cdn } = this;
+    const known = this.#heard.get(monitor);
+    if (known !== undefined) return known;
+    const direct = running.filter((other) => other === monitor || cdn.canConnect(monitor, other));
+    const relays = monitor.mode === 'distributed' ? direct.filter(({ mode }) => mode === monitor.mode) : [];
+    const heard = running.filter(
+      (one) => direct.includes(one) || relays.some((via) => cdn.canConnect(via, one)),
+    );
+    this.#heard.set(monitor, heard);
+    return heard;
+  }
+
+  /** Returns the group to which the assignment gives a cache. */
+  ownerOf({ cachegroup, site }: SimulatedCache): string {
+    const name = cachegroupName(cachegroup);
+    return this.cdn.document.groups.find(({ cachegroups }) => cachegroups.includes(name))?.name ?? site;
+  }
+
+  /** Returns true if all monitors of a cache's owner run and reach it, and this monitor hears them. */
+  hasOwner(cache: SimulatedCache, monitor: SimulatedMonitor): boolean {
+    const owners = this.cdn.monitors.filter(({ group }) => group === this.ownerOf(cache));
+    const heard = this.heardBy(monitor);
+    return owners.length > 0 && owners.every((one) => heard.includes(one) && this.reaches(one, cache));
+  }
+
+  /** Returns true if packets between two places take longer than those within a building. */
+  isFar(place: string, other: string): boolean {
+    return this.cdn.roundTripMs(place, other) > ROOM_MS;
+  }
+
+  /** Returns true if the uplink of either place loses packets between them. */
+  isLossy(place: string, other: string): boolean {
+    return place !== other && [place, other].some((one) => this.cdn.uplinkLoss.has(one));
+  }
+
+  /** Returns true if any monitor has stalled in this time. */
+  hasStalled(withinMs: number): boolean {
+    return this.cdn.alive.some(({ machine }) => this.cdn.clock.nowMs - machine.stalledUntilMs < withinMs);
   }
 }

@@ -8,7 +8,7 @@ import type { Random } from '../../sim/seeded-random.ts';
 import type { SimulatedClock } from './machine/clock.ts';
 
 /** The settings of a CDN, in Traffic Ops and in the monitors' files. */
-export interface Rules extends VerdictRules {
+export interface Rules extends Omit<VerdictRules, 'longestTimeoutMs'> {
   /** The default is `groupFailoverMs`. */
   readonly siteFailoverMs?: number;
   /** The value of `peer_optimistic_quorum_min`. */
@@ -31,6 +31,12 @@ export interface Rules extends VerdictRules {
   readonly groupsPerSite: number;
   /** Keyed by group. The others poll over both IP families. */
   readonly pollingProtocols: Readonly<Record<string, PollingProtocol>>;
+  /** The place of each group's monitors. The default is a place with the name of the group. */
+  readonly places: Readonly<Record<string, string>>;
+  /** The key `uplink` of each group that has one. */
+  readonly uplinks: Readonly<Record<string, string>>;
+  /** True if requests between monitors do not come from the addresses in the assignment. */
+  readonly hasNat: boolean;
   /** Keyed by monitor. The others are `distributed`. */
   readonly modes: Readonly<Record<string, Mode>>;
   /** The monitors that hold no snapshot back, like Go's and the first releases. */
@@ -42,8 +48,8 @@ export interface Rules extends VerdictRules {
 /** A `go` monitor serves and uses only Go's routes. The `reference` is in legacy mode, without peers. */
 export type Mode = 'distributed' | 'legacy' | 'go' | 'reference';
 
-/** `forbidden`: the cache answers with 403. */
-export type PathState = 'open' | 'silent' | 'refused' | 'forbidden';
+/** A firewall near the cache makes a path `refused`, and one near the monitor `blocked`. `forbidden` is a 403. */
+export type PathState = 'open' | 'silent' | 'refused' | 'blocked' | 'forbidden';
 
 export interface SimulatedSnapshot {
   readonly date: number;
@@ -71,16 +77,21 @@ export interface World {
 
 export interface WorldMonitor {
   readonly name: MonitorName;
-  /** Its place in the world: its group, or its site. */
+  /** Its group, or its site. */
   readonly group: GroupName;
   readonly mode: Mode;
 }
+
+/** The round trip within a place. A place is one building with one uplink. */
+export const ROOM_MS = 2;
+
+export const placeOf = ({ places }: Rules, group: string): string => places[group] ?? group;
 
 export const CDN = 'cdn-1';
 
 export const PORTS = { http: 80, newHttp: 81, service: 8080, site: 8443 } as const;
 
-const NETWORKS = { cache: 1, monitor: 2, site: 3, trafficOps: 4, movedCache: 5 } as const;
+const NETWORKS = { cache: 1, monitor: 2, site: 3, trafficOps: 4, movedCache: 5, nat: 6 } as const;
 
 /** Returns the IPv4 address of a server. No packet leaves the process. */
 export const addressOf = (kind: keyof typeof NETWORKS, index = 0): string =>

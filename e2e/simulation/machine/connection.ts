@@ -13,8 +13,8 @@ export type Accept = (connection: Connection) => Endpoint;
 export interface Route {
   /** The address of the client. */
   readonly client: string;
-  /** Returns what happens to a packet that is sent now, in either direction. */
-  fate(): 'open' | 'silent' | 'refused';
+  /** Returns what happens to a packet that is sent now, in either direction. `blocked` is a refusal near the client. */
+  fate(): 'open' | 'silent' | 'refused' | 'blocked';
   /** Returns the time that a packet takes one way. */
   delayMs(): number;
   readonly accept: Accept;
@@ -40,6 +40,7 @@ interface Direction {
 export class Connection {
   readonly #clock: SimulatedClock;
   readonly #route: Route;
+  #isDropped = false;
   readonly #to: Readonly<Record<Side, Direction>>;
 
   constructor(clock: SimulatedClock, route: Route, client: Endpoint) {
@@ -70,20 +71,26 @@ export class Connection {
   }
 
   /** Ends the connection at both ends. */
-  reset(): void {
+  reset(afterMs?: number): void {
     for (const side of ['client', 'server'] as const) {
       this.#to[side].waiting.length = 0;
-      this.#deliver(side, 'reset', 2 * this.#route.delayMs());
+      this.#deliver(side, 'reset', afterMs ?? 2 * this.#route.delayMs());
     }
+  }
+
+  /** Loses all its packets from now on, as a gateway does that has forgotten it. */
+  drop(): void {
+    this.#isDropped = true;
   }
 
   #transmit(to: Side, losses: number): void {
     const { waiting } = this.#to[to];
     if (waiting.length === 0) return;
-    const fate = this.#route.fate();
+    const fate = this.#isDropped ? 'silent' : this.#route.fate();
     const delayMs = this.#route.delayMs();
     if (fate === 'open') for (const packet of waiting.splice(0)) this.#deliver(to, packet, delayMs);
     else if (fate === 'refused') this.reset();
+    else if (fate === 'blocked') this.reset(0);
     else {
       const firstMs = waiting[0] === 'open' ? SYN_RETRY_MS : MIN_RETRY_MS + 2 * delayMs;
       this.#clock.after(Math.min(MAX_RETRY_MS, firstMs * 2 ** losses), () => this.#transmit(to, losses + 1));

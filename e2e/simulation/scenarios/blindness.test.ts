@@ -107,30 +107,56 @@ describe('groups behind one uplink', () => {
   }
 
   /** Silences all but the first `left` cachegroups, and returns their caches. */
-  function silence(cdn: SimulatedCdn, left: number, path: 'silent' | 'refused' = 'silent'): string[] {
-    cdn.pathOf = (_, { cachegroup }) => (cachegroup < `x${left}` ? 'open' : path);
+  function silence(cdn: SimulatedCdn, left: number): string[] {
+    cdn.pathOf = (_, { cachegroup }) => (cachegroup < `x${left}` ? 'open' : 'silent');
     return cdn.caches.flatMap(({ name, cachegroup }) => (cachegroup < `x${left}` ? [] : name));
   }
 
   const variants = [
-    [1, 1, 'silent', {}],
-    [3, 1, 'refused', {}],
-    [3, 4, 'silent', { protocol: 'pessimistic' }],
-    [3, 2, 'silent', { families: ['ipv4', 'ipv6'], protection: { fall: 3, rise: 2 } }],
+    [1, 1, {}],
+    [3, 4, { protocol: 'pessimistic' }],
+    [3, 2, { families: ['ipv4', 'ipv6'], protection: { fall: 3, rise: 2 } }],
   ] as const;
-  for (const [count, size, path, more] of variants) {
-    it(`take no cache down when it fails: ${count} groups, ${path}, ${JSON.stringify(more)}`, async () => {
+  for (const [count, size, more] of variants) {
+    it(`take no cache down when it fails: ${count} groups, ${JSON.stringify(more)}`, async () => {
       const cdn = await room(count, size, more);
       forbidDown(cdn);
       for (const ms of [16_000, 17_300, 18_600]) {
-        silence(cdn, 2, path);
-        for (const { refusal } of (await cdn.run(ms)).alive)
-          assert.match(refusal ?? '', /7 of 9 cachegroups fell silent together/);
+        silence(cdn, 2);
+        assertDown(await cdn.run(ms), []);
+        for (const answer of await askAll(cdn, cdn.alive, '/metrics'))
+          assert.match(answer?.body ?? '', /^tm_cut_off 1$/m);
+        for (const answer of await askAll(cdn, cdn.alive, '/api/overview', 100))
+          assert.match(JSON.parse(answer?.body ?? '').uplinkProblem, /7 of 9 cachegroups are silent/);
         silence(cdn, 9);
         assertDown(await cdn.run(15_000), []);
+        for (const answer of await askAll(cdn, cdn.alive, '/metrics'))
+          assert.match(answer?.body ?? '', /^tm_cut_off 0$/m);
       }
+      assert.equal(cdn.alive[0]?.log.filter((line) => line.includes('seems cut off')).length, 3);
     });
   }
+
+  it('pass a drain and a death in the building on while it is down', async () => {
+    const cdn = await room(3, 2);
+    silence(cdn, 2);
+    const statuses = new Map([['x8-0', 'ADMIN_DOWN' as const]]);
+    (await cdn.run(20_000)).snapshots.set('g0', { date: FIRST_SNAPSHOT.date + 1, statuses });
+    change(cdn, 'x0-0', { state: 'silent' });
+    assertDown(await cdn.run(9000), ['x0-0', 'x8-0']);
+    change(cdn, 'x1', { state: 'silent' });
+    assertDown(await cdn.run(9000), ['x0-0', 'x1-0', 'x1-1', 'x8-0']);
+  });
+
+  it('refuse routers while it is down only if they hear at most half of each other', async () => {
+    const cdn = await room(3, 2);
+    forbidDown(cdn);
+    silence(cdn, 1);
+    kill(await cdn.run(20_000), 'g2');
+    assert.deepEqual(await statusesOf(await cdn.run(20_000)), [200, 200]);
+    kill(cdn, 'g1');
+    assert.deepEqual(await statusesOf(await cdn.run(20_000)), [503]);
+  });
 
   it('can restart one after the other meanwhile', async () => {
     const cdn = await room(3, 2);
@@ -139,11 +165,11 @@ describe('groups behind one uplink', () => {
     for (const monitor of (await cdn.run(20_000)).alive) {
       monitor.kill();
       assert.deepEqual(await statusesOf(await cdn.start().run(20_000), '/readyz'), [200, 200, 200]);
-      assert.deepEqual(await statusesOf(cdn), [503, 503, 503]);
+      assertDown(cdn, []);
     }
   });
 
-  it('answer again once the lost caches are ADMIN_DOWN', async () => {
+  it('follow the snapshot once the lost caches are ADMIN_DOWN', async () => {
     const cdn = await room(3, 2);
     const lost = silence(cdn, 2);
     const statuses = new Map(lost.map((name) => [name, 'ADMIN_DOWN' as const]));
@@ -151,7 +177,7 @@ describe('groups behind one uplink', () => {
     assertDown(await cdn.run(15_000), lost);
   });
 
-  it('answer again once all caches are ONLINE, so that none is polled', async () => {
+  it('follow the snapshot once all caches are ONLINE, so that none is polled', async () => {
     const cdn = await room(3, 2);
     silence(cdn, 2);
     const statuses = new Map(cdn.caches.map(({ name }) => [name, 'ONLINE' as const]));
@@ -167,7 +193,12 @@ describe('groups behind one uplink', () => {
     }
   });
 
-  for (const more of [{ roundTripMs: 100 }, { groupsPerSite: 1 }]) {
+  for (const more of [
+    { roundTripMs: 100 },
+    { roundTripMs: 12 },
+    { groupsPerSite: 1 },
+    { uplinks: { g0: 'one', g1: 'two', g2: 'three' } },
+  ]) {
     it(`do not include those with ${JSON.stringify(more)}, which confirm each other`, async () => {
       const cdn = await room(3, 2, more);
       const lost = silence(cdn, 1);

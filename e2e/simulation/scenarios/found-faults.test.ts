@@ -3,10 +3,29 @@
  * seed another CDN, so give each fault a scenario too.
  */
 
-import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { runSeed } from '../random-run.ts';
 import { testSeeds } from '../seed-tests.ts';
+
+testSeeds(
+  'sequences',
+  [
+    // A takeover drops the second opinions that are running, and a stalled monitor never retries them.
+    410149,
+    // With `pessimistic`, a failure that was confirmed before an outage counts after it.
+    410267, 740159,
+    // A restarted stand-in serves a cache before it knows both IP families.
+    410497,
+    // A group waits for a regular poll beyond its uplink, and probes only a near cachegroup.
+    520147, 740403,
+    // A busy deputy puts its polls off, although the failures of an older poller decide nothing.
+    520261,
+    // A cut-off group counts only the silent cachegroups whose distance it has measured.
+    520268, 740307,
+    // A probe that has waited for the uplink prolongs later waits.
+    630125, 740487,
+    // With `pessimistic`, the failures of a legacy monitor that do not count keep the deputies from polling.
+    630432,
+  ],
+);
 
 testSeeds(
   'mixed',
@@ -49,6 +68,8 @@ testSeeds(
     895017,
     // The simulation expects a verdict from a group that sees the same as if it could not connect out.
     895066,
+    // A restarted owner serves a cache while one IP family awaits its second opinions.
+    520146,
   ],
 );
 
@@ -71,6 +92,10 @@ testSeeds(
     1742190595,
     // Old statuses get the date of a snapshot that arrives between two requests.
     1742190680,
+    // The last group of a site keeps a dead site in use, although the caches of its dead neighbour answer.
+    520032,
+    // A cut-off monitor counts a failure from before its own last answer.
+    630034,
   ],
 );
 
@@ -91,6 +116,8 @@ testSeeds(
     895052, 895101,
     // The simulation expects a minimum to keep a slow cache after its neighbours have recovered.
     895081, 895186,
+    // Behind firewalls, an owner whose caches are all dead answers 503 for good beside older monitors.
+    520001,
   ],
 );
 
@@ -107,16 +134,3 @@ testSeeds(
     1076,
   ],
 );
-
-/** The monitor still has these faults. Each seed must fail in this way; once it passes, it belongs above. */
-const OPEN_FAULTS = [
-  // With stats_over_http and health.fall 3, a restarted legacy monitor needs about 10 s to see a bandwidth overload.
-  ['mixed', 70136, /WRONG: a-0 has a1-0 up over ipv4: .*maximum bandwidth exceeded/],
-] as const;
-
-for (const [kind, seed, expected] of OPEN_FAULTS) {
-  it(`the random CDN ${kind} ${seed} shows a known fault`, async () => {
-    const { failure } = await runSeed(kind, seed);
-    assert.match(failure ?? 'the seed passes; move it out of OPEN_FAULTS', expected);
-  });
-}

@@ -24,7 +24,7 @@ const outagesFor = (caches: number): readonly number[] =>
 
 const FAILURES = [
   { path: 'silent', state: 'silent' },
-  { path: 'refused', state: 'refusing' },
+  { path: 'blocked', state: 'refusing' },
 ] as const;
 
 const ROUND_TRIP_MS = 20;

@@ -14,8 +14,9 @@ const COMPARISONS = ['cache up', 'cache down', 'service up'];
  * full run has `fixed` seeds from 1, and `drawn` new ones.
  */
 const KINDS = [
-  { kind: 'groups', checks: PROMISES, inCi: 6, chosen: [10, 12], fixed: 200, drawn: 1000 },
-  { kind: 'sites', checks: PROMISES, inCi: 4, chosen: [5, 9, 14], fixed: 40, drawn: 300 },
+  { kind: 'sequences', checks: ['healthy', 'down'], inCi: 30, chosen: [], fixed: 30, drawn: 1000 },
+  { kind: 'groups', checks: PROMISES, inCi: 6, chosen: [10, 25], fixed: 200, drawn: 1000 },
+  { kind: 'sites', checks: PROMISES, inCi: 4, chosen: [9, 13, 14], fixed: 40, drawn: 300 },
   { kind: 'mixed', checks: COMPARISONS, inCi: 20, chosen: [], fixed: 20, drawn: 700 },
   { kind: 'outages', checks: SCORES, inCi: 20, chosen: [], fixed: 20, drawn: 500 },
   { kind: 'snapshots', checks: CLOSED_PORTS, inCi: 15, chosen: [], fixed: 20, drawn: 500 },

@@ -2,15 +2,22 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import { askAll } from '../router.ts';
-import { assertDown, change, forbidDown, GROUPS, keepsDown, kill, started, starve } from '../scenarios.ts';
+import {
+  assertDown,
+  cachesOf,
+  change,
+  forbidDown,
+  GROUPS,
+  keepsDown,
+  kill,
+  started,
+  starve,
+} from '../scenarios.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, SimulatedCdn } from '../simulated-cdn.ts';
 import { SERVICE_LIMIT_KBPS } from '../simulated-traffic-ops.ts';
 
 const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
   new SimulatedCdn({ groups: GROUPS, ...DEFAULT_FAILOVER, ...options });
-
-const cachesOf = ({ caches }: SimulatedCdn, prefix: string): string[] =>
-  caches.map(({ name }) => name).filter((name) => name.startsWith(prefix));
 
 function losePower(cdn: SimulatedCdn, site: string): SimulatedCdn {
   kill(cdn, site);

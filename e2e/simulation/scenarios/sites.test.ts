@@ -130,7 +130,9 @@ describe('in a partition', () => {
       forbidDown(cdn);
       cdn.canConnect = (from, to) => from.group === 'b' || to.group === 'a';
       cdn.pathOf = ({ group }, { site }) => (group === 'a' && site === 'b' ? 'silent' : 'open');
-      assertDown(await cdn.run(90_000), []);
+      const { alive, caches } = await cdn.run(90_000);
+      assertDown({ alive: alive.slice(4), caches }, []);
+      for (const { refusal } of alive.slice(0, 4)) assert.match(refusal ?? '', /hears no other site/);
     }
   });
 });

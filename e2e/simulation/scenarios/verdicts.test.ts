@@ -78,28 +78,23 @@ describe("when the owner's path to a cachegroup is lost", () => {
     });
   }
 
-  it('only the cache that has died unseen goes down when the path returns', async () => {
-    for (const delayMs of DELAYS_MS) {
-      const cdn = await started(
-        cdnOf({ groups: { a: { members: 1, cachegroups: { a1: 4, a2: 1 } }, b: GROUPS.b } }),
-      );
-      cdn.onVerdict = (_, cache, isAvailable) => assert.ok(isAvailable || cache === 'a1-0', cache);
-      cutOwnersPath(cdn);
-      kill(await cdn.run(10_000), 'b');
-      for (const cache of cdn.caches.slice(0, 1)) cache.state = 'silent';
-      assertDown(await cdn.run(30_000 + delayMs), []);
-      cdn.pathOf = () => 'open';
-      assertDown(await cdn.run(9000), ['a1-0']);
-    }
-  });
-
-  it('a cache that only the owner fails to reach stays up when the group that reached it dies', async () => {
-    const cdn = await started(cdnOf({ groups: { a: GROUPS.a, b: GROUPS.b } }));
-    forbidDown(cdn);
-    cdn.pathOf = ({ group }, { name }) => (group === 'a' && name === 'a1-0' ? 'silent' : 'open');
-    kill(await cdn.run(10_000), 'b');
-    assertDown(await cdn.run(60_000), []);
-  });
+  for (const lost of ['a1', 'a1-0']) {
+    it(`and the group that reached ${lost} dies, it is down within 15 s, and returns with the path`, async () => {
+      for (const delayMs of DELAYS_MS) {
+        const cdn = await started(cdnOf({ groups: { a: GROUPS.a, b: GROUPS.b } }));
+        cdn.pathOf = ({ group }, { name }) => (group === 'a' && name.startsWith(lost) ? 'silent' : 'open');
+        assertDown(await cdn.run(10_000 + delayMs), []);
+        kill(cdn, 'b');
+        assertDown(
+          await cdn.run(15_000),
+          A_CACHES.filter((name) => name.startsWith(lost)),
+        );
+        for (const cache of cdn.caches.slice(0, 1)) cache.state = 'silent';
+        cdn.pathOf = () => 'open';
+        assertDown(await cdn.run(9000), ['a1-0']);
+      }
+    });
+  }
 
   it('none of 1,000 caches goes down', async () => {
     const cdn = await started(
