@@ -1,0 +1,53 @@
+/** Makes the copy of the project in which conditions are switched off. */
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { listProjectFiles, projectRoot } from '../project-files.ts';
+import { type Condition, without, withSwitches } from './conditions.ts';
+
+/** The type checker may need such a condition, although no test gets that far. */
+const NARROWS_TYPE = /undefined|null|typeof|\.kind\b/;
+
+const UNUSED_NAME = /TS(6133|6192|6196|6198)/;
+
+export class Copy {
+  readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), 'switch-off-'));
+  readonly #sources = new Map<string, string>();
+
+  /** The copy is removed when the process exits. */
+  constructor(conditions: readonly Condition[]) {
+    process.on('exit', () => fs.rmSync(this.folder, { recursive: true }));
+    for (const file of listProjectFiles()) fs.cpSync(path.join(projectRoot, file), this.#pathOf(file));
+    fs.symlinkSync(path.join(projectRoot, 'node_modules'), this.#pathOf('node_modules'));
+    for (const [file, some] of Map.groupBy(conditions.entries(), ([, { file }]) => file)) {
+      const source = fs.readFileSync(this.#pathOf(file), 'utf8');
+      this.#sources.set(file, source);
+      fs.writeFileSync(this.#pathOf(file), withSwitches(source, new Map(some.map(([id, one]) => [one, id]))));
+    }
+  }
+
+  /** Returns the conditions without which the types are wrong. Call it once the tests are over. */
+  *neededByTypes(conditions: readonly Condition[]): Iterable<Condition> {
+    const left = conditions.filter(({ text }) => NARROWS_TYPE.test(text));
+    const byFile = [...Map.groupBy(left, ({ file }) => file).values()];
+    // Each run tries one condition of every file.
+    while (byFile.some(({ length }) => length > 0)) {
+      const tried = byFile.flatMap((some) => some.pop() ?? []);
+      for (const [file, source] of this.#sources) {
+        const condition = tried.find((one) => one.file === file);
+        fs.writeFileSync(this.#pathOf(file), condition === undefined ? source : without(source, condition));
+      }
+      const { stdout } = spawnSync('node_modules/.bin/tsc', ['--noEmit'], {
+        cwd: this.folder,
+        encoding: 'utf8',
+      });
+      const errors = stdout.split('\n').filter((line) => !UNUSED_NAME.test(line));
+      yield* tried.filter(({ file }) => errors.some((line) => line.startsWith(file)));
+    }
+  }
+
+  #pathOf(file: string): string {
+    return path.join(this.folder, file);
+  }
+}
