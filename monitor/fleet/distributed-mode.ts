@@ -11,7 +11,6 @@ import type { PollReview } from '../pipeline/poll-review.ts';
 import type { Assignment } from './assignment/offers.ts';
 import { AssignmentSources } from './assignment/sources.ts';
 import { OlderMonitors } from './compat/older-monitors.ts';
-import { OpinionClient } from './compat/opinion-client.ts';
 import type { DistributedOptions, MonitorContext, MonitorParts } from './context.ts';
 import { newExchanges } from './exchanges.ts';
 import { groupsView } from './groups-view.ts';
@@ -66,13 +65,12 @@ export class DistributedMode implements GroupNews {
     this.#context = context;
     this.#parts = parts;
     this.#options = options;
-    const { self, settings, siteFiles, onFault } = context;
+    const { self, settings, siteFiles } = context;
     const { states, combined, snapshots } = parts;
     const log = context.logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     const verdicts = this.#newVerdicts();
-    const opinions = new OpinionClient(parts);
-    const older = new OlderMonitors({ verdicts, opinions, snapshots, isDeveloperMonitor, onFault });
+    const older = new OlderMonitors({ verdicts, snapshots, isDeveloperMonitor });
     this.#log = log;
     this.#older = older;
     this.verdicts = verdicts;
@@ -304,12 +302,18 @@ export class DistributedMode implements GroupNews {
       stalls: this.#parts.stalls,
       ownersOf: (cachegroup) => this.ownership.responsibility?.ownersOf(cachegroup) ?? [],
       newsDelayMs: () => this.peering.newsDelayMs,
-      pollsOnRequest: (monitor) => this.#older.pollsOnRequest(monitor),
     });
     return new VerdictLoop(machine, () => {
       const { states, combined, polling, extraPolls } = this.#parts;
-      const [groups, older, log] = [this.peering, this.#older, this.#log];
-      return { ...this.#context, states, combined, polling, extraPolls, groups, older, log };
+      return {
+        ...this.#context,
+        states,
+        combined,
+        polling,
+        extraPolls,
+        groups: this.peering,
+        log: this.#log,
+      };
     });
   }
 

@@ -8,7 +8,6 @@ import type { CombinedStates } from '../peers/combined-states.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { PollReview, Response } from '../pipeline/poll-review.ts';
 import type { PathTime } from '../poll/path-time.ts';
-import type { OlderMonitors } from './compat/older-monitors.ts';
 import type { ExtraPolls } from './extra-polls.ts';
 import type { GroupPeering } from './peering/group-peering.ts';
 import type { Verdicts } from './verdicts/knowledge.ts';
@@ -22,7 +21,6 @@ export interface Actors {
   readonly polling: Pick<PollProcessor, 'pollSoon'>;
   readonly extraPolls: Pick<ExtraPolls, 'send'>;
   readonly groups: Pick<GroupPeering, 'pollEarly'>;
-  readonly older: Pick<OlderMonitors, 'requestOpinions'>;
   readonly log: Pick<Log, 'warning' | 'info'>;
   readonly notifyPeers: () => void;
   readonly onFault: (error: unknown) => void;
@@ -81,7 +79,7 @@ export class VerdictLoop implements Verdicts, PollReview {
   }
 
   #carryOut(effect: Effect, actors: Actors): unknown {
-    const { states, combined, polling, extraPolls, groups, older, notifyPeers } = actors;
+    const { states, combined, polling, extraPolls, groups, notifyPeers } = actors;
     switch (effect.kind) {
       case 'step':
         return this.run(effect.input);
@@ -108,8 +106,6 @@ export class VerdictLoop implements Verdicts, PollReview {
         };
         return extraPolls.send(request, (poll) => this.run({ kind: 'opinion-polled', address, poll }));
       }
-      case 'request-opinions':
-        return older.requestOpinions(effect.wanted);
       case 'ask':
         return groups.pollEarly(effect.groups);
       case 'notify':

@@ -3,7 +3,7 @@ import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cacheName, groupName, monitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import { OlderMonitors, type OlderMonitorsOptions } from '../fleet/compat/older-monitors.ts';
+import { OlderMonitors } from '../fleet/compat/older-monitors.ts';
 import { ReportExchange } from '../fleet/reports/report-exchange.ts';
 import { type Actors, VerdictLoop } from '../fleet/verdict-loop.ts';
 import { StateMachine } from '../fleet/verdicts/state-machine.ts';
@@ -16,11 +16,7 @@ const edge1 = cacheName('edge-1');
 const apac = groupName('apac');
 
 /** The verdicts of the monitor `GROUP-0` in a CDN whose only cache, edge-1, is polled by apac and healthy. */
-export function verdictsOf(
-  group: 'apac' | 'emea',
-  changes: Partial<MonitorSettings> = {},
-  opinions: OlderMonitorsOptions['opinions'] = { groups: () => [], ask: async () => null },
-) {
+export function verdictsOf(group: 'apac' | 'emea', changes: Partial<MonitorSettings> = {}) {
   const self = monitorName(`${group}-0`);
   // Observations must not expire on a slow machine.
   const parameters = { 'health.polling.interval': 600_000, 'peers.polling.interval': 600_000 };
@@ -50,13 +46,11 @@ export function verdictsOf(
     stalls: { stretch: 1 },
     ownersOf: () => [apac],
     newsDelayMs: () => 0,
-    pollsOnRequest: (monitor): boolean => older.pollsOnRequest(monitor),
   });
   const { combined } = states;
   const actors = (): Actors => ({
     states,
     combined,
-    older,
     polling: { pollSoon: ignore },
     extraPolls: { send: ignore },
     groups: { pollEarly: ignore },
@@ -65,7 +59,7 @@ export function verdictsOf(
     onFault: assert.ifError,
   });
   const verdicts = new VerdictLoop(machine, actors, clock.now);
-  const older = new OlderMonitors({ verdicts, opinions, onFault: assert.ifError });
+  const older = new OlderMonitors({ verdicts });
   const reports = new ReportExchange({ key: self, verdicts, older, states, combined, onStatuses: ignore });
   verdicts.run({ kind: 'config', ...groups.verdicts });
   /** Records a health poll of edge-1, as `PollProcessor` does. The default is a good answer. */

@@ -1,33 +1,23 @@
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.ts';
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
-import type { Address, ObservedCache } from '../verdicts/address.ts';
+import type { ObservedCache } from '../verdicts/address.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Observed } from '../verdicts/messages.ts';
-import type { Observer } from '../verdicts/observation.ts';
-import { OpinionQueue, type WantedOpinion } from '../verdicts/opinion-queue.ts';
 import { OlderVerdicts } from './older-verdicts.ts';
-import type { OpinionClient } from './opinion-client.ts';
 
 export interface OlderMonitorsOptions {
   readonly verdicts: Verdicts;
-  readonly opinions: Pick<OpinionClient, 'groups' | 'ask'>;
   readonly snapshots?: OtherSnapshots;
   /** A developer's monitor requests the whole CDN, because the others may run in legacy mode. */
   readonly isDeveloperMonitor?: boolean;
-  readonly onFault: (error: unknown) => void;
 }
-
-/** The number of requests for second opinions that run at a time, per group. */
-const MAX_REQUESTS = 200;
 
 /** The adapter for monitors that send no reports: Go monitors, version 0.1.0 and monitors in legacy mode. */
 export class OlderMonitors {
   readonly reader: OlderVerdicts;
   readonly #options: OlderMonitorsOptions;
-  readonly #queues = new Map<GroupName, OpinionQueue>();
   readonly #inLegacyMode = new Map<MonitorName, GroupName>();
 
   constructor(options: OlderMonitorsOptions) {
@@ -38,7 +28,6 @@ export class OlderMonitors {
   /** Forgets the groups that have left. */
   configure(): void {
     const { groups } = this.#options.verdicts.known.config;
-    keepOnly(this.#queues, groups);
     for (const [member, group] of this.#inLegacyMode)
       if (!groups.has(group)) this.#inLegacyMode.delete(member);
   }
@@ -86,33 +75,5 @@ export class OlderMonitors {
     }
     verdicts.run({ kind: 'heard', monitors, timeMs: atMs });
     verdicts.run({ kind: 'observed', observations, caches });
-  }
-
-  /** As in `Surroundings`. */
-  pollsOnRequest({ group, name }: Observer): boolean {
-    return name === '' && this.#options.opinions.groups().includes(group);
-  }
-
-  requestOpinions(wanted: readonly WantedOpinion[]): void {
-    const { verdicts, opinions, onFault } = this.#options;
-    for (const group of opinions.groups()) {
-      const queue = getOrCreate(this.#queues, group, () => new OpinionQueue());
-      queue.run(wanted, MAX_REQUESTS, verdicts.known, (one) => this.#request(group, one).catch(onFault));
-    }
-  }
-
-  async #request(group: GroupName, address: Address): Promise<void> {
-    const { verdicts, opinions } = this.#options;
-    const { cache, family } = address;
-    const pollDeadlineMs = monotonicNow() + cache.timeoutMs;
-    const opinion = await opinions.ask(group, cache.name, family, cache.timeoutMs);
-    this.#queues.get(group)?.end(address);
-    // The opinion may have waited in a socket while this monitor was paused.
-    const atMs = Math.min(monotonicNow(), pollDeadlineMs);
-    const poll = { observer: this.reader.register(group), lastPollMs: Date.now(), atMs };
-    // A snapshot may have replaced the address meanwhile.
-    const isUsable = opinion !== null && verdicts.known.caches.find(address.cache.name, family) === address;
-    const observations = isUsable ? [this.reader.readOpinion(address, opinion, poll)] : [];
-    verdicts.run({ kind: 'observed', observations, caches: [address.cache] });
   }
 }

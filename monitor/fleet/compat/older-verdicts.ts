@@ -1,14 +1,12 @@
 import { type GroupName, groupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { RemotePollResult } from '../../api/monitor-routes.ts';
 import { type Cause, HEALTHY } from '../../health/cause.ts';
 import { receivedCause, type SentFindings } from '../../health/explain.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { fetchErrorIn, isAdminDown, parseStatusText } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
-import type { Verdict } from '../../health/verdict.ts';
 import type { Address, ObservedCache } from '../verdicts/address.ts';
 import { FAMILIES } from '../verdicts/families.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
@@ -17,7 +15,7 @@ import { NEVER, type Observation, type Observer } from '../verdicts/observation.
 
 type OlderPoll = Pick<Observation, 'observer' | 'verdict' | 'lastPollMs' | 'atMs'>;
 
-/** Turns the verdicts and second opinions of older monitors into observations. */
+/** Turns the verdicts of older monitors into observations. */
 export class OlderVerdicts {
   readonly #known: Verdicts['known'];
   /** The IP families over which each monitor has seen any cache up. It may not poll the other. */
@@ -61,26 +59,6 @@ export class OlderVerdicts {
       const opinion = { ...poll, observer: this.register(groupName(upFrom)), isScheduled: false };
       return [observed(cache, family, { ...opinion, result: 'healthy' }), as('failed')];
     });
-  }
-
-  readOpinion(
-    { cache, family, last }: Address,
-    opinion: RemotePollResult,
-    poll: Omit<OlderPoll, 'verdict'>,
-  ): Observed {
-    const { isHealthy, reason } = opinion;
-    // An HTTP error may come from a firewall.
-    const isReached = opinion.isReached && !reason.includes('bad HTTP status');
-    const result = isHealthy ? 'healthy' : isReached ? 'unhealthy' : 'failed';
-    // The answer covers one family. The other one follows it if the owner polls only this one.
-    const { ipv4Available = false, ipv6Available = false } = last?.verdict ?? {};
-    const verdict: Verdict = {
-      isAvailable: isHealthy,
-      ipv4Available: isHealthy && (family === 'ipv4' || ipv4Available),
-      ipv6Available: isHealthy && (family === 'ipv6' || ipv6Available),
-      cause: parseStatusText(isReached ? `REPORTED - ${reason}` : reason),
-    };
-    return observed(cache, family, { ...poll, result, verdict, isScheduled: false });
   }
 
   /** Takes a row of a report. An older monitor's verdict travels as one answer, which is split again here. */

@@ -9,7 +9,6 @@ import type { PollEvaluation } from '../../health/verdict.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
 import type { Address, CachePolling, ObservedCache } from './address.ts';
 import type { Observation, Observer, Path } from './observation.ts';
-import type { WantedOpinion } from './opinion-queue.ts';
 import type { ProbeTarget, VerdictsConfig } from './verdicts-config.ts';
 
 export type Input = Readonly<
@@ -59,8 +58,6 @@ export type Effect = Readonly<
   | { kind: 'send-probe'; probe: SentProbe }
   /** Polls a cache as a deputy. One request will do for a cache that is known to be dead. */
   | { kind: 'send-opinion'; address: Address; isKnownDead: boolean }
-  /** Asks the monitors of `pollsOnRequest` for these second opinions. */
-  | { kind: 'request-opinions'; wanted: readonly WantedOpinion[] }
   /** Asks these groups, or all, for their changes: now, or as soon as the last such request allows. */
   | { kind: 'ask'; groups?: ReadonlySet<GroupName> }
   /** Tells other monitors to ask this one early. */

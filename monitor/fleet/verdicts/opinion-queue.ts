@@ -14,7 +14,7 @@ export interface WantedOpinion {
   readonly isFutile?: boolean;
 }
 
-/** Schedules the second opinions of one monitor or group, within a limit on how many run at a time. */
+/** Schedules the second opinions of this monitor, within a limit on how many run at a time. */
 export class OpinionQueue {
   readonly #startedMs = new WeakMap<Address, number>();
   readonly #running = new Set<Address>();

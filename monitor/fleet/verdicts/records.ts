@@ -16,8 +16,6 @@ export interface Surroundings {
   readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
   /** Returns how much longer than usual the news of other groups takes. */
   readonly newsDelayMs: () => number;
-  /** Returns true for a monitor that cannot be a deputy, but polls a cache when it is asked to. */
-  readonly pollsOnRequest: (monitor: Observer) => boolean;
 }
 
 /** What this monitor has recorded of the monitors and the caches. */

@@ -52,13 +52,12 @@ export class SecondOpinions {
       address.isWaiting(nowMs) ||
       nowMs - address.deputiesSinceMs < SLOW_TICK_MS;
     const doubts = [...caches.doubts].filter((address) => isSlowTick || isUrgent(address));
-    const { own, toRequest, probes, awaited } = wantedOpinions(known, doubts);
+    const { own, probes, awaited } = wantedOpinions(known, doubts);
     const isBehind = this.#queue.run(own, Math.floor(MAX_RUNNING / stretch), known, (one) =>
       this.#start(one),
     );
     if (isBehind || stretch > 1) self.busyMs = nowMs;
     for (const probe of probes) this.#probes.probeFailing(probe);
-    if (toRequest.length > 0) effects.push({ kind: 'request-opinions', wanted: toRequest });
     if (awaited === null || this.#own.isUnsure) effects.push({ kind: 'ask' });
     else if (awaited.size > 0) effects.push({ kind: 'ask', groups: awaited });
   }

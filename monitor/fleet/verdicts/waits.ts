@@ -108,7 +108,7 @@ export function awaitedMonitors(known: Knowledge, address: Address): readonly Ob
   const [deputies, candidates] = [known.deputies.of(address), known.deputies.candidates(address)];
   const isSilent = silentSinceMs(address) !== null;
   return known.silence.heard().filter((one) => {
-    if (!one.sharesPaths) return known.surroundings.pollsOnRequest(one);
+    if (!one.sharesPaths) return false;
     if (!candidates.includes(one)) return true;
     if (!isSilent) return deputies.includes(one);
     // A busy deputy lets its probe stand for the whole cachegroup.

@@ -8,12 +8,11 @@ import { isAnswer, NEVER, type Observer } from './observation.ts';
 import { hasAnswerSince, isFailingOn } from './observers.ts';
 import type { WantedOpinion } from './opinion-queue.ts';
 import type { WantedProbe } from './probes.ts';
-import { HOP_MS, threeReportsMs, usesSecondOpinions } from './timing.ts';
+import { HOP_MS, threeReportsMs } from './timing.ts';
 
 export interface WantedOpinions {
-  /** The second opinions by this monitor, and those for the monitors that poll only on request. */
+  /** The second opinions by this monitor. */
   readonly own: readonly WantedOpinion[];
-  readonly toRequest: readonly WantedOpinion[];
   /** Failing addresses whose cachegroups this monitor should probe, to learn whether it could help. */
   readonly probes: readonly WantedProbe[];
   /** The groups whose second opinions a verdict waits for. Null stands for all. */
@@ -25,7 +24,6 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
   const { self, observers, deputies, config, nowMs } = known;
   const requested = [...known.requests.wanted()];
   const wanted = [...requested];
-  const toRequest: WantedOpinion[] = [];
   const probes: WantedProbe[] = [];
   const awaited = new Set<GroupName>();
   let awaitsAll = requested.some(({ sinceMs }) => nowMs - sinceMs < config.peerIntervalMs);
@@ -53,17 +51,12 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
     const isFutile = isFailingOn(self, path) && !(isNew && own?.result === 'failed' && !own.isConfirmed);
 
     // A dead cache is down only when both families have failed, so a new doubt covers both.
-    for (const one of isNew ? cache.addresses : [address]) {
+    for (const one of isNew ? cache.addresses : [address])
       if (tasks.polls)
         wanted.push({ address: one, sinceMs, isRepeated: isRepeated && one === address, isFutile });
-      const isOwn = one === address && own?.isScheduled === true;
-      if (usesSecondOpinions(config) && (isNew || isOwn))
-        toRequest.push({ address: one, sinceMs, isRepeated: isOwn });
-    }
   }
   return {
     own: wanted.filter((one) => one.address.family !== config.missingFamily && isUseful(one)),
-    toRequest,
     probes,
     awaited: awaitsAll ? null : awaited,
   };
