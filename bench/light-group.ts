@@ -10,7 +10,7 @@ import { NEWS_ROUTE, OBSERVATIONS_ROUTE, SNAPSHOT_STATE_ROUTE, VALUES_ROUTE } fr
 import { type Report, readReportRequest, reportPath } from '../monitor/fleet/reports/report-format.ts';
 import { writeValues } from '../monitor/fleet/values/values-format.ts';
 import { toRuns } from '../monitor/fleet/verdicts/layout.ts';
-import { pathKey } from '../monitor/fleet/verdicts/observers.ts';
+import { pathKey } from '../monitor/fleet/verdicts/paths.ts';
 import { PROBE_INTERVAL_MS } from '../monitor/fleet/verdicts/timing.ts';
 import type { World } from '../sim/world.ts';
 

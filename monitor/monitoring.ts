@@ -13,6 +13,7 @@ import { MissingAssignmentError, markFarTargets } from './fleet/plans/group-plan
 import type { Plan } from './fleet/plans/plan.ts';
 import { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
 import { sampleTrial } from './fleet/snapshot-sync/trial-polls.ts';
+import { USUAL_PACE } from './fleet/verdicts/pace.ts';
 import { CacheStates } from './health/cache-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
 import { findingsOf } from './health/findings.ts';
@@ -87,7 +88,13 @@ export class Monitoring implements MonitorParts {
     this.#context = context;
     this.#fill = options.fill;
     this.statistics = statistics;
-    this.links = new Links({ self, userAgent, sitePem: siteFiles ? () => siteFiles.current.pem : undefined });
+    this.links = new Links({
+      self,
+      userAgent,
+      sitePem: siteFiles ? () => siteFiles.current.pem : undefined,
+      failuresOf: (member) => this.distributed?.known.roster.member(member).failures ?? 0,
+      onTimed: (group, durationMs) => this.distributed?.verdicts.run({ kind: 'timed', group, durationMs }),
+    });
     this.states = new CacheStates(
       onEvent,
       (state, timeMs) => this.combined.localChanged(state, timeMs),
@@ -253,7 +260,7 @@ export class Monitoring implements MonitorParts {
       awaitsAssignment: () => this.distributed?.sources.waitingReason != null,
       reportedDateMs: () => this.distributed?.reports.statuses.origin?.dateMs,
       pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
-      stretch: () => stalls.stretch,
+      pace: () => this.distributed?.known.pace ?? USUAL_PACE,
       onChange: () => this.applyAgain(),
       onMoved: () => {
         this.peering.dropOutdated();
@@ -319,7 +326,7 @@ export class Monitoring implements MonitorParts {
     const newNames = this.snapshots.applying(plan);
     this.states.apply({ ...health, isShared, newNames, polledElsewhere: this.#polledElsewhere }, nowMs);
     this.peering.apply(peers);
-    if (groups !== null) this.distributed?.apply(groups, groups.verdicts);
+    if (groups !== null) this.distributed?.apply(groups, groups.verdicts, newNames);
     this.snapshots.connect(plan);
     const warnings = this.#applyPolls(caches, targets);
     this.extraPolls.apply(caches);

@@ -222,7 +222,7 @@ export class TrafficMonitor {
     const siteFiles = this.#siteFiles;
     return new Serving({
       links: this.monitoring.links,
-      isShortOfCpu: () => this.monitoring.stalls.stretch > 1,
+      isShortOfCpu: () => this.monitoring.distributed?.known.pace.isShortOfCpu === true,
       sitePem: siteFiles === null ? undefined : () => siteFiles.current.pem,
       served: this.#served(identity),
       events: this.#eventStream,

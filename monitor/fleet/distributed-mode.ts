@@ -16,7 +16,6 @@ import { newExchanges } from './exchanges.ts';
 import { groupsView } from './groups-view.ts';
 import { MemberReporter } from './member-reporter.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
-import { outcomeOf } from './ownership/member-liveness.ts';
 import { overdueWarning, takeoverWarnings } from './ownership/ownership-warnings.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
 import { GroupPeering } from './peering/group-peering.ts';
@@ -31,7 +30,7 @@ import { Sites } from './sites/sites.ts';
 import type { StatisticsExchange } from './statistics/statistics-exchange.ts';
 import type { RemoteDetails } from './values/remote-details.ts';
 import type { ValuesExchange } from './values/values-exchange.ts';
-import { VerdictLoop } from './verdict-loop.ts';
+import { type Actors, VerdictLoop } from './verdict-loop.ts';
 import type { Verdicts } from './verdicts/knowledge.ts';
 import { StateMachine } from './verdicts/state-machine.ts';
 import { TICK_MS } from './verdicts/timing.ts';
@@ -108,7 +107,7 @@ export class DistributedMode implements GroupNews {
         }
       }, ms);
     const tickVerdicts = (): void => {
-      this.verdicts.run({ kind: 'tick' });
+      this.verdicts.run({ kind: 'tick', newsDelayMs: this.peering.newsDelayMs });
       // The gate must stay open once the waits for second opinions have ended, because new ones may begin.
       this.#options.onProgress();
     };
@@ -119,13 +118,13 @@ export class DistributedMode implements GroupNews {
   /** Exchanges observations and statistics with the groups of this plan from now on. */
   apply(
     { assignment, sites, otherGroups, parameters, peerOptions }: GroupPlan,
-    { config, polling }: VerdictsPlan,
+    verdicts: VerdictsPlan,
+    newNames: ReadonlyMap<CacheName, CacheName>,
   ): void {
     const { document } = assignment;
     this.#assignment = assignment;
-    this.verdicts.run({ kind: 'config', config, polling });
+    this.verdicts.configure(verdicts, newNames);
     this.reports.senders.apply(otherGroups);
-    this.#older.configure();
     if (sites !== null) this.#sites?.apply(sites);
     this.peering.apply(
       otherGroups,
@@ -160,13 +159,13 @@ export class DistributedMode implements GroupNews {
   }
 
   /** Updates the liveness of a member of this monitor's group. */
-  memberPolled({ peer, endMs, outcome }: PolledPeer<MonitorName>): void {
-    if (this.isCutOff || !this.ownership.memberPolled(peer, outcomeOf(outcome), endMs)) return;
-    const change = this.ownership.liveness.isLive(peer)
-      ? 'is back: it polls its share of the caches again'
-      : 'is down: the other members take over its caches';
-    this.#log.info(`member ${peer} of this group ${change}`);
-    this.#ownershipChanged();
+  memberPolled({ peer, outcome }: PolledPeer<MonitorName>): void {
+    const failure = outcome.kind === 'error' && outcome.isStarting ? 'starting' : 'failed';
+    this.verdicts.run({
+      kind: 'member-polled',
+      member: peer,
+      outcome: outcome.kind === 'answer' ? 'answered' : failure,
+    });
   }
 
   /** Records the caches that a member of this monitor's group reports. */
@@ -183,7 +182,7 @@ export class DistributedMode implements GroupNews {
   }
 
   silenceMs(group: GroupName): number {
-    return this.known.silenceMs(group, monotonicNow());
+    return monotonicNow() - this.known.roster.group(group).heardMs;
   }
 
   hasAsked(site: GroupName): boolean {
@@ -272,7 +271,7 @@ export class DistributedMode implements GroupNews {
   /** Returns which group polls what, or null if no assignment is applied yet. */
   view(nowMs: number): { view: GroupsView; groupOf: (cache: CacheState) => GroupName | null } | null {
     if (this.#assignment === null) return null;
-    const view = groupsView(this.#assignment, this.#context.self, this, this.#parts.links, nowMs);
+    const view = groupsView(this.#assignment, this.#context.self, this, nowMs);
     return {
       view: this.#sites?.addTo(view, nowMs) ?? view,
       groupOf: ({ monitored }) => this.groupOf(monitored.name),
@@ -297,24 +296,24 @@ export class DistributedMode implements GroupNews {
   }
 
   #newVerdicts(): VerdictLoop {
-    const machine = new StateMachine(this.#context.self, {
-      states: this.#parts.states,
-      stalls: this.#parts.stalls,
-      ownersOf: (cachegroup) => this.ownership.responsibility?.ownersOf(cachegroup) ?? [],
-      newsDelayMs: () => this.peering.newsDelayMs,
-    });
-    return new VerdictLoop(machine, () => {
-      const { states, combined, polling, extraPolls } = this.#parts;
+    const { states, stalls } = this.#parts;
+    const redistribute = (): void => {
+      this.ownership.distribute(Date.now());
+      this.#ownershipChanged();
+    };
+    const findActors = (): Actors => {
+      const { combined, polling, extraPolls } = this.#parts;
       return {
         ...this.#context,
-        states,
         combined,
         polling,
         extraPolls,
+        redistribute,
         groups: this.peering,
         log: this.#log,
       };
-    });
+    };
+    return new VerdictLoop({ machine: new StateMachine(this.#context.self), states, stalls, findActors });
   }
 
   #newPeering(isDeveloperMonitor: boolean): GroupPeering {

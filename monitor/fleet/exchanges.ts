@@ -1,7 +1,6 @@
 import type { CacheName, GroupName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { MonitorContext, MonitorParts } from './context.ts';
-import { longestFailoverMs } from './ownership/failover.ts';
 import { StatisticsExchange } from './statistics/statistics-exchange.ts';
 import { RemoteDetails } from './values/remote-details.ts';
 import { ValuesExchange } from './values/values-exchange.ts';
@@ -30,7 +29,7 @@ export function newExchanges(
     states,
     log: logs.for('groups'),
     now: monotonicNow,
-    stretch: () => known.stretch,
+    pace: () => known.pace,
     cachesWithOpinions: () => parts.extraPolls.withOpinions,
     opinionsOf: (cache) => parts.extraPolls.opinionsOf(cache),
     isAnswering: (cache) => known.caches.isAnswering(cache),
@@ -51,7 +50,7 @@ export function newExchanges(
     log: logs.for('statistics'),
     hasGroupVerdict: (cache) => mode.isMonitoredByGroup(cache),
     groupOf: (cache) => mode.groupOf(cache) ?? 'unknown',
-    failoverMs: () => longestFailoverMs(settings().monitor),
+    failoverMs: () => Math.max(settings().monitor.groupFailoverMs, settings().monitor.site?.failoverMs ?? 0),
     onFault,
   });
   return { exchange, values, details };

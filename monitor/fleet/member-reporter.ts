@@ -15,11 +15,15 @@ interface Mode extends Pick<Verdicts, 'known'> {
 /** Writes this monitor's report for the operator. */
 export class MemberReporter {
   readonly #mode: Mode;
-  readonly #states: Pick<CacheStates, 'polledLocally'>;
+  readonly #states: Pick<CacheStates, 'get' | 'polledLocally'>;
   readonly #sites: Pick<Sites, 'status'> | null;
   readonly #progress = new PollProgress();
 
-  constructor(mode: Mode, states: Pick<CacheStates, 'polledLocally'>, sites: Pick<Sites, 'status'> | null) {
+  constructor(
+    mode: Mode,
+    states: Pick<CacheStates, 'get' | 'polledLocally'>,
+    sites: Pick<Sites, 'status'> | null,
+  ) {
     this.#mode = mode;
     this.#states = states;
     this.#sites = sites;
@@ -42,7 +46,7 @@ export class MemberReporter {
       unreachable: known.unreachableCachegroups(),
       ...(this.#sites && { site: this.#sites.status(Date.now()) }),
       ...own,
-      reach: { ...own.reach, caches: cacheReach(known) },
+      reach: { ...own.reach, caches: cacheReach(known, this.#states) },
     };
   }
 }

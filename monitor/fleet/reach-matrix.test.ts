@@ -6,8 +6,9 @@ import { reachMatrix } from './reach-matrix.ts';
 import { OtherSites } from './reports/other-sites.ts';
 import { type Report, readReportRequest } from './reports/report-format.ts';
 import { UnreachedGroups } from './reports/unreached-groups.ts';
-import type { Observer, Path } from './verdicts/observation.ts';
-import { Observers, pathKey } from './verdicts/observers.ts';
+import { Paths, pathKey } from './verdicts/paths.ts';
+import type { Observer, Path } from './verdicts/roster-rows.ts';
+import { newObserver } from './verdicts/roster-rows.ts';
 import { NO_CONFIG } from './verdicts/verdicts-config.ts';
 
 const NOW_MS = 1_000_000;
@@ -23,19 +24,23 @@ interface Member {
 
 /** Returns the matrix of the groups emea and amer and the site tokyo. Members are in emea by default. */
 function matrixOf(...members: Member[]) {
-  const observers = new Observers();
+  const paths = new Paths();
   const monitors = new Map<Observer, Member>(
     members.map((member, index) => {
-      const monitor = observers.register(groupName(member.group ?? 'emea'), `tm-${index}`);
+      const monitor = newObserver({
+        group: groupName(member.group ?? 'emea'),
+        name: `tm-${index}`,
+        sharesPaths: true,
+      });
       monitor.heardMs = NOW_MS;
       for (const family of ['ipv4', 'ipv6'] as const)
-        if (member[family]) observers.mergePath(monitor, pathKey(family, london), member[family]);
+        if (member[family]) paths.mergePath(monitor, pathKey(family, london), member[family]);
       return [monitor, member];
     }),
   );
   return reachMatrix(
     [{ name: groupName('emea') }, { name: groupName('amer') }, { name: groupName('tokyo'), isSite: true }],
-    { caches: { byCachegroup: new Map([[london, []]]) }, silence: { heard: () => [...monitors.keys()] } },
+    { caches: { byCachegroup: new Map([[london, []]]) }, roster: { heard: () => [...monitors.keys()] } },
     { of: (monitor) => monitors.get(monitor)?.unreached ?? null },
   ).groups;
 }
@@ -77,7 +82,7 @@ describe('the reach between groups', () => {
   it('travels through a relay, and expires if only an older relay passes the monitor on', () => {
     const { known } = verdictsOf('emea').verdicts;
     const unreached = new UnreachedGroups(known, () => ['apac']);
-    const monitor = known.observers.register(groupName('amer'), 'amer-0');
+    const monitor = known.roster.register({ group: groupName('amer'), name: 'amer-0', sharesPaths: true });
     const hear = (heardMs: number, groups: Report['unreached']) => {
       monitor.heardMs = Math.max(monitor.heardMs, heardMs);
       unreached.read([{ ...monitor, monitor, heardMs, paths: [] }], groups);

@@ -7,9 +7,9 @@ import type { Reach, ReachMatrix } from '../api/map-routes.ts';
 import { OWN_SITE } from './reports/other-sites.ts';
 import type { UnreachedGroups } from './reports/unreached-groups.ts';
 import { FAMILIES } from './verdicts/families.ts';
-import type { Observer } from './verdicts/observation.ts';
-import { pathKey } from './verdicts/observers.ts';
-import type { Silence } from './verdicts/silence.ts';
+import { pathKey } from './verdicts/paths.ts';
+import type { Roster } from './verdicts/roster.ts';
+import type { Observer } from './verdicts/roster-rows.ts';
 import { PROBE_INTERVAL_MS } from './verdicts/timing.ts';
 
 /** An answer counts for this long: a probe and its report each wait for their interval, and may have to be repeated. */
@@ -19,16 +19,16 @@ type Group = Pick<AssignedGroup, 'name' | 'isSite'>;
 
 interface Known {
   readonly caches: { readonly byCachegroup: ReadonlyMap<CachegroupName, unknown> };
-  readonly silence: Pick<Silence, 'heard'>;
+  readonly roster: Pick<Roster, 'heard'>;
 }
 
 export function reachMatrix(
   groups: readonly Group[],
-  { caches, silence }: Known,
+  { caches, roster }: Known,
   unreachedGroups: Pick<UnreachedGroups, 'of'>,
 ): ReachMatrix {
   const names = [...caches.byCachegroup.keys()].sort(byByteOrder);
-  const monitors = silence.heard();
+  const monitors = roster.heard();
   const rows = groups.map(({ name }) => {
     const members = monitors.filter(({ group }) => group === name);
     const unreached = members.map((one) => unreachedGroups.of(one)).filter((some) => some !== null);

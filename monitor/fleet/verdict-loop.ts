@@ -2,68 +2,94 @@ import type { CacheName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../common/time.ts';
+import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { PollReview, Response } from '../pipeline/poll-review.ts';
+import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
 import type { PathTime } from '../poll/path-time.ts';
 import type { ExtraPolls } from './extra-polls.ts';
 import type { GroupPeering } from './peering/group-peering.ts';
+import type { VerdictsPlan } from './plans/verdicts-plan.ts';
+import type { LocalState } from './verdicts/address.ts';
 import type { Verdicts } from './verdicts/knowledge.ts';
-import type { Effect, Input } from './verdicts/messages.ts';
+import type { Effect, Input, RunningPoll } from './verdicts/messages.ts';
+import type { CachesPlan } from './verdicts/observed-caches.ts';
+import { scheduledPoll } from './verdicts/poll-results.ts';
 import type { StateMachine } from './verdicts/state-machine.ts';
 
 /** The parts of the monitor that carry out the effects. */
 export interface Actors {
-  readonly states: Pick<CacheStates, 'receive'>;
   readonly combined: Pick<CombinedStates, 'inBatch'>;
   readonly polling: Pick<PollProcessor, 'pollSoon'>;
   readonly extraPolls: Pick<ExtraPolls, 'send'>;
   readonly groups: Pick<GroupPeering, 'pollEarly'>;
   readonly log: Pick<Log, 'warning' | 'info'>;
+  readonly redistribute: () => void;
   readonly notifyPeers: () => void;
   readonly onFault: (error: unknown) => void;
 }
 
+export interface VerdictLoopOptions {
+  readonly machine: StateMachine;
+  readonly states: Pick<CacheStates, 'get' | 'sorted' | 'isLocalComplete' | 'takeChanges' | 'receive'>;
+  readonly stalls: Pick<EventLoopStalls, 'stretch'>;
+  /** It is called at the first effect, because most actors need this object first. */
+  readonly findActors: () => Actors;
+  readonly now?: () => number;
+}
+
+const copyOf = ({ monitored, phase, verdict, decided, hold }: CacheState): LocalState => ({
+  monitored,
+  phase,
+  verdict,
+  decided,
+  hold,
+});
+
 /** Gives the state machine its inputs and the time, and carries out its effects. */
 export class VerdictLoop implements Verdicts, PollReview {
   readonly known: Verdicts['known'];
-  readonly #machine: StateMachine;
-  readonly #findActors: () => Actors;
-  readonly #now: () => number;
-  #actors: Actors | undefined;
+  readonly #options: VerdictLoopOptions;
+  #found: Actors | undefined;
 
-  /** @param findActors is called at the first effect, because most actors need this object first */
-  constructor(machine: StateMachine, findActors: () => Actors, now = monotonicNow) {
-    this.known = machine.known;
-    this.#machine = machine;
-    this.#findActors = findActors;
-    this.#now = now;
+  constructor(options: VerdictLoopOptions) {
+    this.#options = options;
+    this.known = options.machine.known;
+  }
+
+  /** Call it once `CacheStates` has applied the same plan. */
+  configure({ config, polling }: VerdictsPlan, newNames: CachesPlan['newNames'] = new Map()): void {
+    const { states } = this.#options;
+    states.takeChanges();
+    const isStarting = !states.isLocalComplete;
+    this.#step({ kind: 'config', config, polling, newNames, states: states.sorted.map(copyOf), isStarting });
   }
 
   run(input: Input): void {
-    for (const effect of this.#machine.step(input, this.#now(), Date.now())) {
-      this.#actors ??= this.#findActors();
-      try {
-        this.#carryOut(effect, this.#actors);
-      } catch (error) {
-        // The state machine counts on the remaining effects.
-        this.#actors.onFault(error);
-      }
-    }
+    const { states } = this.#options;
+    const changed = states.takeChanges();
+    if (changed.length > 0)
+      this.#step({ kind: 'local', states: changed.map(copyOf), isStarting: !states.isLocalComplete });
+    this.#step(input);
   }
 
   get isUnsure(): boolean {
-    return this.#machine.isUnsure;
+    return this.#options.machine.isUnsure;
   }
 
   retried(cache: CacheName, family: Family): void {
-    this.run({ kind: 'retried', cache, family });
+    if (this.#options.states.get(cache)?.toleratesFailure(family) === false) this.#retry({ cache, family });
   }
 
-  polled(poll: ParsedPoll, response: Response): void {
-    this.run({ kind: 'polled', poll, response });
+  polled(parsed: ParsedPoll, response: Response): void {
+    const { caches, config } = this.known;
+    const state = this.#options.states.get(parsed.cache);
+    if (state === undefined) return;
+    const previous = caches.find(parsed.cache, parsed.family)?.own?.verdict ?? null;
+    this.run({ kind: 'polled', poll: scheduledPoll(state, parsed, response, previous, config) });
   }
 
   measured(cache: CacheName): void {
@@ -78,40 +104,58 @@ export class VerdictLoop implements Verdicts, PollReview {
     return !this.known.caches.restsOnAnswer(cache);
   }
 
-  #carryOut(effect: Effect, actors: Actors): unknown {
-    const { states, combined, polling, extraPolls, groups, notifyPeers } = actors;
+  get #actors(): Actors {
+    this.#found ??= this.#options.findActors();
+    return this.#found;
+  }
+
+  #retry(poll: RunningPoll): void {
+    this.run({ kind: 'retrying', poll });
+    this.run({ kind: 'retried', poll });
+  }
+
+  #step(input: Input): void {
+    const { machine, stalls, now = monotonicNow } = this.#options;
+    const moment = { nowMs: now(), wallMs: Date.now(), stretch: stalls.stretch };
+    for (const effect of machine.step(input, moment)) {
+      try {
+        this.#carryOut(effect);
+      } catch (error) {
+        // The state machine counts on the remaining effects.
+        this.#actors.onFault(error);
+      }
+    }
+  }
+
+  #carryOut(effect: Effect): unknown {
+    const { states } = this.#options;
+    const { combined, polling, extraPolls, groups, log, redistribute, notifyPeers } = this.#actors;
     switch (effect.kind) {
-      case 'step':
-        return this.run(effect.input);
       case 'publish':
         return combined.inBatch(() => {
           for (const [cache, verdict] of effect.verdicts) if (states.receive(cache, verdict)) notifyPeers();
         }, Date.now());
       case 'poll-soon':
-        return polling.pollSoon(effect.address.cache.name, effect.address.family);
+        return polling.pollSoon(effect.cache, effect.family);
       case 'send-probe': {
         const { probe } = effect;
-        const request = { cache: probe.cache.name, family: probe.family, isProbe: true };
+        const request = { cache: probe.cache, family: probe.family, isProbe: true };
         return extraPolls.send(request, (poll) => this.run({ kind: 'probed', probe, poll }));
       }
       case 'send-opinion': {
-        const { address, isKnownDead } = effect;
-        const onRetry = (): void => this.run({ kind: 'opinion-retried', address });
-        const request = {
-          cache: address.cache.name,
-          family: address.family,
-          isProbe: false,
-          isKnownDead,
-          onRetry,
-        };
-        return extraPolls.send(request, (poll) => this.run({ kind: 'opinion-polled', address, poll }));
+        const { poll: running, isKnownDead } = effect;
+        const { cache, family, opinion } = running;
+        const request = { cache, family, isProbe: false, isKnownDead, onRetry: () => this.#retry(running) };
+        return extraPolls.send(request, (poll) => this.run({ kind: 'opinion-polled', opinion, poll }));
       }
       case 'ask':
         return groups.pollEarly(effect.groups);
       case 'notify':
         return notifyPeers();
+      case 'redistribute':
+        return redistribute();
       case 'log':
-        return actors.log[effect.level](effect.text);
+        return log[effect.level](effect.text);
       default:
         return effect satisfies never;
     }

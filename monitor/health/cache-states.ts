@@ -50,6 +50,7 @@ export class CacheStates {
   #revision = 0;
   #verdictRevision = 0;
   #pollersRevision = 0;
+  readonly #changed = new Set<CacheState>();
   #lastReceived: Extract<VerdictSource, { kind: 'received' }> | null = null;
   readonly #onEvent: (event: AvailabilityEvent) => void;
   readonly #onVerdict: (state: CacheState, timeMs: number) => void;
@@ -154,7 +155,7 @@ export class CacheStates {
   /** Continues a hold from before this monitor's start, if it has no verdict of its own on the cache yet. */
   adoptHold(name: CacheName, hold: Hold | null): void {
     const cache = this.#states.get(name);
-    if (cache !== undefined && needsMorePolls(cache)) cache.adoptHold(hold);
+    if (cache !== undefined && needsMorePolls(cache)) this.#changeHold(cache, () => cache.adoptHold(hold));
   }
 
   /** Like `adoptHold`, for the holds in another monitor's verdicts. */
@@ -180,12 +181,21 @@ export class CacheStates {
   /** Holds a cache for the finding `errors`, if this monitor's polls decide on it. */
   eject(name: CacheName, errors: ErrorShares, nowMs: number): void {
     const cache = this.#states.get(name);
-    if (cache !== undefined && hasOwnVerdict(cache)) cache.eject(errors, nowMs);
+    if (cache !== undefined && hasOwnVerdict(cache))
+      this.#changeHold(cache, () => cache.eject(errors, nowMs));
   }
 
   /** Ends a cache's hold from its next poll on, if it has this reason. It still counts as a repeat. */
   endHold(name: CacheName, reason: HoldReason, nowMs: number): void {
-    this.#states.get(name)?.endHold(reason, nowMs);
+    const cache = this.#states.get(name);
+    if (cache !== undefined) this.#changeHold(cache, () => cache.endHold(reason, nowMs));
+  }
+
+  /** Returns the caches whose config, phase, verdicts or hold may have changed since the last call. */
+  takeChanges(): readonly CacheState[] {
+    const changed = [...this.#changed];
+    if (changed.length > 0) this.#changed.clear();
+    return changed;
   }
 
   get(name: CacheName): CacheState | undefined {
@@ -262,25 +272,35 @@ export class CacheStates {
     this.#revision++;
     this.#verdictRevision++;
     this.#pollersRevision++;
+    this.#changed.clear();
+    for (const cache of this.#sorted) this.#changed.add(cache);
   }
 
   #change(cache: CacheState, timeMs: number, apply: () => PollEffect): boolean {
-    const { phase, verdict, decided } = cache;
+    const { phase, verdict, decided, hold } = cache;
     const { event, hasChanged } = apply();
     if (event !== null) this.#onEvent(event);
     this.#revision++;
     if (cache.verdict !== verdict || cache.decided !== decided) {
       this.#verdictRevision++;
+      this.#changed.add(cache);
       this.#onVerdict(cache, timeMs);
     }
+    if (cache.hold !== hold) this.#changed.add(cache);
     this.#countProgress(cache, { phase, verdict });
     return hasChanged;
+  }
+
+  #changeHold(cache: CacheState, change: () => void): void {
+    change();
+    this.#changed.add(cache);
   }
 
   /** Polls and reports only ever make a cache known, or end its need for polls. */
   #countProgress(cache: CacheState, before: Pick<CacheState, 'phase' | 'verdict'>): void {
     const isNewlyKnown = isKnown(cache) !== isKnown(before);
     if (cache.phase === before.phase && !isNewlyKnown) return;
+    this.#changed.add(cache);
     if (isNewlyKnown) this.#unknownCount--;
     if (needsMorePolls(cache) !== needsMorePolls(before)) this.#unpolledCount--;
     this.#onProgress();

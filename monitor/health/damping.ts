@@ -68,12 +68,8 @@ export class Damping {
     const isAnswer = to !== FAILED && cause.kind !== 'poll-failed';
     const isFirstAnswer = isAnswer && (isStarting || (!polls.hasDecided && to > from));
     const [wasUndecided, level] = [polls.isUndecided, polls.level(from)];
-    polls.add(to);
-    polls.isUndecided =
-      !isRequest &&
-      !isFirstAnswer &&
-      !(hasMoved && to === FAILED) &&
-      !polls.isEnough(level, to, cache.protection);
+    const isEnough = polls.counts(level, to, cache.protection);
+    polls.isUndecided = !isEnough && !isRequest && !isFirstAnswer && !(hasMoved && to === FAILED);
     // A cache that has just lost one family need not fail `fall` more polls over the other.
     if (wasUndecided && !polls.isUndecided && to < level)
       this.#pollsOver(family === 'ipv4' ? 'ipv6' : 'ipv4').continueFrom(polls);

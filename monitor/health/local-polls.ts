@@ -9,6 +9,7 @@ import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
 import { FAILED, PASSED } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { clientConnections, fastestInterfaceKbps, resultTimeMs } from './sample-values.ts';
+import { type Answer, unlessSlowOnce } from './slow-polls.ts';
 import { Streak } from './streak.ts';
 import { firstRawViolation, rawStat, timesOf, type Violation } from './thresholds.ts';
 import type { Averaging } from './traffic-window.ts';
@@ -120,6 +121,7 @@ export class LocalPolls implements PollResults {
   #errorsFrom: PollerName = 'stat';
   /** The stat polls that pass or violate the payload thresholds. Null without protection. */
   #rawStreak: Streak | null = null;
+  #slowPolls: Streak | null = null;
   /** The stat polls since the last good one that failed while health polls succeeded. */
   #missedStatPolls = 0;
   /** The health polls in a row without response counters. */
@@ -131,13 +133,22 @@ export class LocalPolls implements PollResults {
     return this.#missedStatPolls >= EXPIRY_POLLS;
   }
 
-  /** Stores a poll, and returns its findings. */
-  record(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
+  /**
+   * Stores a poll, and returns its findings.
+   *
+   * @param mayHaveWaited true if it takes two slow health polls in a row to violate a threshold
+   */
+  record(cache: MonitoredCache, poll: ParsedPoll, mayHaveWaited = false): PollEvaluation {
     const { outcome } = poll;
     if (poll.poller === 'health') this.#recordFamily(poll);
-    if (outcome.kind === 'sample') return this.#recordSample(cache, poll, outcome.sample);
-    this.#recordFailure(poll, outcome.reason);
-    return outcome;
+    if (outcome.kind === 'error') {
+      this.#recordFailure(poll, outcome.reason);
+      return outcome;
+    }
+    const evaluation = this.#recordSample(cache, poll, outcome.sample);
+    if (poll.poller === 'stat') return evaluation;
+    this.#slowPolls = mayHaveWaited ? (this.#slowPolls ?? new Streak()) : null;
+    return this.#slowPolls === null ? evaluation : unlessSlowOnce(this.#slowPolls, cache, evaluation);
   }
 
   /** Adds the response counters of a poll. Health polls take precedence if they have them. */
@@ -175,7 +186,7 @@ export class LocalPolls implements PollResults {
     this.failing = { ...this.failing, [family]: now };
   }
 
-  #recordSample(cache: MonitoredCache, poll: ParsedPoll, sample: Sample): PollEvaluation {
+  #recordSample(cache: MonitoredCache, poll: ParsedPoll, sample: Sample): Answer {
     const { poller, family, endMs, monotonicMs, durationMs, dateMs, serviceTimeMs } = poll;
     const before = this[poller];
     const timeMs = resultTimeMs(sample, endMs);
@@ -236,8 +247,7 @@ export class LocalPolls implements PollResults {
       const [from, to] = [this.rawViolation === null ? PASSED : FAILED, found === null ? PASSED : FAILED];
       const isFirst = this.#rawStreak === null;
       this.#rawStreak ??= new Streak();
-      this.#rawStreak.add(to);
-      if (!isFirst && !this.#rawStreak.isEnough(from, to, protection)) return;
+      if (!this.#rawStreak.counts(from, to, protection) && !isFirst) return;
     }
     this.rawViolation = found;
   }

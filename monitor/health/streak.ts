@@ -1,10 +1,13 @@
-/** Counts polls in a row, for `health.fall` and `health.rise`. */
+/** Counts polls in a row, wherever a single one is too little. */
 import { FAILED, type Level, PASSED } from './overload.ts';
 import type { Protection } from './protection.ts';
 
 type Needed = Pick<Protection, 'fall' | 'rise'>;
 
-/** The latest polls of a cache over one IP family. */
+/** A long path may lose packets, so it takes two bad polls from afar. */
+export const FROM_AFAR: Needed = { fall: 2, rise: 1 };
+
+/** The latest polls of one target, such as a cache over one IP family. */
 export class Streak {
   /** The length of the current run: positive if its polls passed or were answered, otherwise negative. */
   #passed = 0;
@@ -13,6 +16,17 @@ export class Streak {
   add(level: Level): void {
     this.#passed = continued(this.#passed, level === PASSED);
     this.#answered = continued(this.#answered, level !== FAILED);
+  }
+
+  /** Adds a poll at the level `to`. Returns `isEnough`. */
+  counts(from: Level, to: Level, needed: Needed): boolean {
+    this.add(to);
+    return this.isEnough(from, to, needed);
+  }
+
+  /** The number of polls that have failed since the last answer. */
+  get failed(): number {
+    return Math.max(0, -this.#answered);
   }
 
   continueFrom(other: Streak): void {

@@ -72,12 +72,6 @@ export interface PollTimes {
   readonly serviceTimeMs?: number | undefined;
 }
 
-/** Returns the shorter of each time, so that it takes two slow polls in a row to violate a threshold. */
-export const fasterTimes = (now: PollTimes, before: PollTimes | undefined): PollTimes => ({
-  queryTimeMs: Math.min(now.queryTimeMs, before?.queryTimeMs ?? 0),
-  serviceTimeMs: now.serviceTimeMs && Math.min(now.serviceTimeMs, before?.serviceTimeMs ?? 0),
-});
-
 export const timesOf = ({ queryTimeMs, serviceTimeMs }: PollTimes): PollTimes => ({
   queryTimeMs,
   serviceTimeMs,

@@ -22,7 +22,6 @@ import { despiteOverload } from './overload.ts';
 import { type ParsedPoll, type PollerName, startMs } from './parsed-poll.ts';
 import { defersToHealthPolls, withHealthVitals } from './poller-precedence.ts';
 import { mayMissOverload } from './rough-rates.ts';
-import { fasterTimes, timesOf } from './thresholds.ts';
 import {
   checkPoll,
   DOWN,
@@ -174,10 +173,7 @@ export class TrackedCache implements CacheState {
     const cache = this.monitored;
     const isShared = rules.isShared && cache.status === 'REPORTED';
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
-    const lastTimes = isShared && this.#mayHaveWaited(family) ? timesOf(this.polls[poller]) : null;
-    let evaluation = this.polls.record(cache, poll);
-    if (lastTimes !== null && evaluation.kind === 'vitals')
-      evaluation = { ...evaluation, ...fasterTimes(evaluation, lastTimes) };
+    const evaluation = this.polls.record(cache, poll, isShared && this.#mayHaveWaited(family));
     const isOutdated = this.#isOutdated(poll);
     if (poller === 'health') this.#wasOutdated = isOutdated;
     const effective = withHealthVitals(this.polls, poller, evaluation);

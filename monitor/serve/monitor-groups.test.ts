@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { cachegroupName, cdnName, groupName, monitorName } from '../../common/ids.ts';
 import type { Assignment } from '../fleet/assignment/offers.ts';
 import { groupsView } from '../fleet/groups-view.ts';
+import { MemberRow } from '../fleet/verdicts/roster-rows.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
 import { legacyView } from '../peers/groups-view.ts';
 import { NO_ANSWER } from '../peers/peer-answer.ts';
@@ -35,16 +36,20 @@ const view = groupsView(
   assignment,
   monitorName('emea-0'),
   {
-    known: { unreachableCachegroups: () => [] },
-    peering: {
-      isReachable: () => true,
-      lastAnswerMs: () => NOW_MS - 500,
-      member: () => ({ lastAnswerMs: NOW_MS - 2000 }),
+    known: {
+      unreachableCachegroups: () => [],
+      roster: {
+        member: (name) => ({
+          ...new MemberRow(0),
+          isLive: false,
+          seenWallMs: NOW_MS - (name === 'apac-0' ? 500 : 2000),
+        }),
+      },
     },
-    ownership: { standIns: [], liveness: { isLive: () => false, lastSeenMs: () => NOW_MS - 2000 } },
+    peering: { isReachable: () => true },
+    ownership: { standIns: [] },
     sources: { lastRefusal: { source: 'configmap', reason: 'too old', timeMs: Date.UTC(2026, 0, 2) } },
   },
-  { isAnswering: (name) => name === 'apac-0' },
   NOW_MS,
 );
 

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
+import type { AssignedGroup, AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cacheName, groupName, monitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { OlderMonitors } from '../fleet/compat/older-monitors.ts';
 import { ReportExchange } from '../fleet/reports/report-exchange.ts';
 import { type Actors, VerdictLoop } from '../fleet/verdict-loop.ts';
+import type { Effect, Input, Moment } from '../fleet/verdicts/messages.ts';
 import { StateMachine } from '../fleet/verdicts/state-machine.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { planMonitoring } from '../planning/plan.ts';
@@ -15,19 +16,46 @@ const ignore = (): void => {};
 const edge1 = cacheName('edge-1');
 const apac = groupName('apac');
 
-/** The verdicts of the monitor `GROUP-0` in a CDN whose only cache, edge-1, is polled by apac and healthy. */
-export function verdictsOf(group: 'apac' | 'emea', changes: Partial<MonitorSettings> = {}) {
+/** Keeps every step. */
+class RecordedMachine extends StateMachine {
+  readonly steps: { input: Input; moment: Moment; effects: readonly Effect[] }[] = [];
+
+  override step(input: Input, moment: Moment): readonly Effect[] {
+    const effects = super.step(input, moment);
+    this.steps.push({ input, moment, effects });
+    return effects;
+  }
+}
+
+const groupOf = (name: string): AssignedGroup => ({
+  name: groupName(name),
+  cachegroups: name === apac ? [cachegroupName('cg-1')] : [],
+  members: [{ name: monitorName(`${name}-0`), host: '127.0.0.1', port: 1 }],
+});
+
+/**
+ * The verdicts of the monitor `GROUP-0` in a CDN whose only cache, edge-1, is polled by apac and healthy.
+ *
+ * @param others further groups, or other members for apac and emea
+ */
+export function verdictsOf(
+  group: 'apac' | 'emea',
+  changes: Partial<MonitorSettings> = {},
+  others: readonly AssignedGroup[] = [],
+) {
   const self = monitorName(`${group}-0`);
   // Observations must not expire on a slow machine.
   const parameters = { 'health.polling.interval': 600_000, 'peers.polling.interval': 600_000 };
   const snapshot = snapshotOf({ caches: [cacheServer(edge1)], parameters });
   const document: AssignmentDocument = {
     ...{ version: 1, revision: 1, cdn: snapshot.cdn, group: groupName(group), redundancy: 'All' },
-    groups: ['apac', 'emea'].map((name) => ({
-      name: groupName(name),
-      cachegroups: name === apac ? [cachegroupName('cg-1')] : [],
-      members: [{ name: monitorName(`${name}-0`), host: '127.0.0.1', port: 1 }],
-    })),
+    groups: [
+      ...['apac', 'emea'].map((name) => ({
+        ...groupOf(name),
+        members: (others.find((one) => one.name === name) ?? groupOf(name)).members,
+      })),
+      ...others.filter(({ name }) => name !== 'apac' && name !== 'emea'),
+    ],
     handovers: [],
     failovers: [],
   };
@@ -41,27 +69,28 @@ export function verdictsOf(group: 'apac' | 'emea', changes: Partial<MonitorSetti
   states.apply({ ...caches.health, isShared: true }, 0);
   if (group !== apac) states.setPolledElsewhere(new Set([edge1]));
   const clock = { aheadMs: 0, now: (): number => monotonicNow() + clock.aheadMs };
-  const machine = new StateMachine(self, {
-    states,
-    stalls: { stretch: 1 },
-    ownersOf: () => [apac],
-    newsDelayMs: () => 0,
-  });
   const { combined } = states;
   const actors = (): Actors => ({
-    states,
     combined,
     polling: { pollSoon: ignore },
     extraPolls: { send: ignore },
     groups: { pollEarly: ignore },
     log: { warning: ignore, info: ignore },
+    redistribute: ignore,
     notifyPeers: ignore,
     onFault: assert.ifError,
   });
-  const verdicts = new VerdictLoop(machine, actors, clock.now);
+  const machine = new RecordedMachine(self);
+  const verdicts = new VerdictLoop({
+    machine,
+    states,
+    stalls: { stretch: 1 },
+    findActors: actors,
+    now: clock.now,
+  });
   const older = new OlderMonitors({ verdicts });
   const reports = new ReportExchange({ key: self, verdicts, older, states, combined, onStatuses: ignore });
-  verdicts.run({ kind: 'config', ...groups.verdicts });
+  verdicts.configure(groups.verdicts);
   /** Records a health poll of edge-1, as `PollProcessor` does. The default is a good answer. */
   const poll = (outcome: ParsedPoll['outcome'] = { kind: 'sample', sample: sample() }): void => {
     const times = { endMs: Date.now(), monotonicMs: clock.now(), durationMs: 5 };
@@ -71,5 +100,5 @@ export function verdictsOf(group: 'apac' | 'emea', changes: Partial<MonitorSetti
   };
   // A starting monitor needs two answers for a verdict.
   if (group === apac) for (const _answer of [1, 2]) poll();
-  return { self, states, machine, verdicts, reports, older, poll, clock };
+  return { self, states, steps: machine.steps, verdicts, reports, older, poll, clock };
 }

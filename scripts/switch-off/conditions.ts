@@ -25,7 +25,7 @@ function isChain(node: ESTree.Expression, operator: string): boolean {
 export function conditionsIn(file: string, source: string): Condition[] {
   const found: Pick<Condition, 'start' | 'end' | 'offValue'>[] = [];
   const add = (node: ESTree.Expression, operator: string): void => {
-    if (!isChain(node, operator))
+    if (!isChain(node, operator) && node.type !== 'ObjectExpression')
       found.push({ start: node.start, end: node.end, offValue: operator === '&&' });
   };
   new Visitor({
@@ -47,15 +47,11 @@ export function conditionsIn(file: string, source: string): Condition[] {
     });
 }
 
-/** Makes each condition call the global `isSwitchedOff` with its number whenever its value is not `offValue`. */
+/** Passes each condition through the global function `switched`, with its number. */
 export function withSwitches(source: string, conditions: ReadonlyMap<Condition, number>): string {
   const insertions = [...conditions].flatMap(([{ start, end, offValue }, id]) => [
-    { at: start, order: -end, text: '((' },
-    {
-      at: end,
-      order: -start,
-      text: offValue ? `) || globalThis.isSwitchedOff(${id}))` : `) && !globalThis.isSwitchedOff(${id}))`,
-    },
+    { at: start, order: -end, text: `globalThis.switched(${id}, ${offValue}, ` },
+    { at: end, order: -start, text: ')' },
   ]);
   let [result, from] = ['', 0];
   for (const { at, text } of insertions.sort((a, b) => a.at - b.at || a.order - b.order)) {

@@ -4,13 +4,12 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { listProjectFiles, projectRoot, readProjectFile } from '../project-files.ts';
 import { isInSuite, matchesAny } from '../suites.ts';
-import { globalSetup } from '../test-setup.ts';
-import { passes, type Test, testsIn } from './collected-tests.ts';
 import { type Condition, conditionsIn } from './conditions.ts';
 import { Copy } from './copy.ts';
+import { Runner } from './runner.ts';
 
 const SOURCES = 'monitor/{fleet/verdicts,peers}/*.ts';
-const TESTS = ['monitor/{fleet,peers,serve}/**/*.test.ts', 'e2e/simulation/**/*.test.ts'];
+const TESTS = ['monitor/{fleet/verdicts,peers}/**/*.test.ts', 'e2e/simulation/**/*.test.ts'];
 const TYPE_CHECKER = 'the type checker';
 
 /** Most conditions pass a given test, so they are tried in pools. In a larger one, they hide or add up their faults. */
@@ -60,65 +59,53 @@ function save({ key }: Condition, by: string | null): void {
 const noticedBy = ({ key }: Condition): string | null => saved.get(key) ?? null;
 const unnoticed = (some: readonly Condition[]): Condition[] => some.filter((one) => noticedBy(one) === null);
 
-const now = performance.now.bind(performance);
-const [isOff, hasMattered] = [new Uint8Array(conditions.length), new Uint8Array(conditions.length)];
-let [calls, endMs] = [0, 0];
+const copy = new Copy(conditions);
+const runner = new Runner(copy.folder, testFiles);
 
-Object.assign(globalThis, {
-  isSwitchedOff(id: number): boolean {
-    if (++calls % 4096 === 0 && now() > endMs) throw new Error('the test does not end');
-    hasMattered[id] = 1;
-    return isOff[id] === 1;
-  },
-});
-
-async function run(test: Test, off: readonly Condition[], limitMs: number): Promise<boolean> {
-  for (const [id, one] of conditions.entries()) isOff[id] = Number(off.includes(one));
-  hasMattered.fill(0);
-  endMs = now() + limitMs;
-  return await passes(test, limitMs);
-}
-
-interface MeasuredTest extends Test {
+interface Test {
+  readonly name: string;
   readonly durationMs: number;
-  /** Switching off any other condition changes nothing in this test. */
   readonly reached: readonly Condition[];
 }
 
 /** Runs the tests with all conditions on. Returns those that pass, the quickest first. */
-async function measure(tests: readonly Test[]): Promise<MeasuredTest[]> {
-  const measured: MeasuredTest[] = [];
-  for (const test of tests) {
-    const startMs = now();
-    const hasPassed = await run(test, [], MAX_TEST_MS);
-    const reached = conditions.filter((_, id) => hasMattered[id] === 1);
-    if (hasPassed) measured.push({ ...test, reached, durationMs: now() - startMs });
-    else console.error(`fails with all conditions on: ${test.name}`);
+async function measure(names: readonly string[]): Promise<Test[]> {
+  const tests: Test[] = [];
+  for (const name of names) {
+    const { hasPassed, durationMs, reached } = await runner.run({ test: name, off: [] }, MAX_TEST_MS);
+    if (hasPassed) tests.push({ name, durationMs, reached: reached.flatMap((id) => conditions[id] ?? []) });
+    else console.error(`fails with all conditions on: ${name}`);
   }
-  return measured.sort((a, b) => a.durationMs - b.durationMs);
+  return tests.sort((a, b) => a.durationMs - b.durationMs);
+}
+
+async function passes({ name, durationMs }: Test, pool: readonly Condition[]): Promise<boolean> {
+  const off = pool.map((one) => conditions.indexOf(one));
+  // A new process is cold, and the machine may be busy.
+  return (await runner.run({ test: name, off }, 10_000 + 10 * durationMs)).hasPassed;
 }
 
 /** Switches these conditions off, and saves the ones that the test notices. */
-async function search(test: MeasuredTest, pool: readonly Condition[]): Promise<void> {
-  const limitMs = 2000 + 10 * test.durationMs;
+async function search(test: Test, pool: readonly Condition[]): Promise<void> {
   const [first] = pool;
-  if (first === undefined || (await run(test, pool, limitMs))) return;
+  if (first === undefined || (await passes(test, pool))) return;
   const half = pool.length >> 1;
   if (half > 0) for (const part of [pool.slice(0, half), pool.slice(half)]) await search(test, part);
-  // Outside the simulation, a test may fail for other reasons.
-  else if (test.name.startsWith('e2e/') || (await run(test, [], limitMs))) save(first, test.name);
+  // An earlier failure may have left something behind.
+  else if (await passes(test, [])) save(first, test.name);
+  else await runner.start();
 }
 
 /** Forgets each saved result that no longer holds. */
-async function checkAgain(tests: readonly Test[]): Promise<void> {
+async function checkAgain(names: readonly string[]): Promise<void> {
   const before = Map.groupBy(conditions, noticedBy);
   for (const one of conditions) save(one, null);
-  for (const test of await measure(tests.filter(({ name }) => before.has(name))))
+  for (const test of await measure(names.filter((name) => before.has(name))))
     for (const one of before.get(test.name) ?? []) await search(test, [one]);
 }
 
-async function searchWith(tests: readonly Test[]): Promise<void> {
-  for (const test of await measure(tests)) {
+async function searchWith(names: readonly string[]): Promise<void> {
+  for (const test of await measure(names)) {
     const left = unnoticed(test.reached);
     if (left.length > 0) console.error(`${unnoticed(conditions).length} left before ${test.name}`);
     // Neighbours go into different pools, because one often covers for the other.
@@ -137,14 +124,10 @@ function printResults(): void {
   );
 }
 
-globalSetup();
-const copy = new Copy(conditions);
-const tests: Test[] = [];
-for (const file of testFiles) tests.push(...(await testsIn(copy.folder, file)));
+const tests = await runner.start();
 if (options.again) await checkAgain(tests);
 if (unnoticed(conditions).length > 0) await searchWith(tests);
 if (options.tests === undefined)
   for (const one of copy.neededByTypes(unnoticed(conditions))) save(one, TYPE_CHECKER);
 printResults();
-// Failed tests may have left servers open.
-process.exit();
+runner.stop();

@@ -19,14 +19,13 @@ it("a handover ends only with a report that cannot be an echo of this monitor's 
     states,
     members: new PeerStates(PEERS, () => {}),
     news: {
-      silenceMs: () => 0,
       known: verdictsOf('emea').verdicts.known,
       hasAsked: assert.fail,
       splitOf: assert.fail,
     },
   });
   const intervals = { intervalMs: 1000, peerIntervalMs: PEER_MS };
-  const times = { groupFailoverMs: 0, startTimeoutMs: 0, handoverTimeoutMs: 60_000 };
+  const times = { groupFailoverMs: 0, handoverTimeoutMs: 60_000 };
   const giveTo = (group: number): void =>
     ownership.configure(
       { assignment: documentOf([group], 'All'), monitoredCaches, ...intervals, ...times },

@@ -237,7 +237,7 @@ describe('when a whole group is out of reach', () => {
     monitor.read(({ ownership }) => {
       ownership.recordReport({ kind: 'group', name: groupName('emea') }, [], setMs + 700);
       ownership.tick(setMs + 1000);
-      assert.deepEqual([...ownership.takeovers.silentGroups], []);
+      assert.deepEqual([...ownership.takeovers.silent], []);
     });
   });
 

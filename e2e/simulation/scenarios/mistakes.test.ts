@@ -46,7 +46,8 @@ async function restarted(cdn: SimulatedCdn, name: string): Promise<SimulatedMoni
   return named(cdn, name);
 }
 
-const reachOf = (monitor: SimulatedMonitor) => monitor.read(({ known }) => cacheReach(known));
+const reachOf = (monitor: SimulatedMonitor) =>
+  monitor.read(({ known }) => cacheReach(known, monitor.monitoring.states));
 
 for (const [setup, options] of Object.entries(SETUPS)) {
   describe(`mistakes with ${setup}:`, () => {

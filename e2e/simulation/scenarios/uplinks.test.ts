@@ -174,7 +174,7 @@ describe('what has left is forgotten:', () => {
     const cdn = cdnOf({ places: { b: 'a' } });
     for (const prefix of ['a2', 'b1']) change(cdn, prefix, { place: prefix });
     await retire(await started(cdn)).run(20_000);
-    for (const monitor of cdn.alive) assert.ok(monitor.read(({ known }) => known.contacts.roundTripMs) < 10);
+    for (const monitor of cdn.alive) assert.ok(monitor.read(({ known }) => known.roster.roundTripMs) < 10);
     await keepsDown(cutEgress(cdn), [], 60_000);
   });
 
@@ -192,10 +192,10 @@ describe('what has left is forgotten:', () => {
     cdn.assign(document);
     const { alive } = await cdn.start().run(40_000);
     const paths = alive.flatMap((one) =>
-      one.read(({ known: { observers } }) =>
-        observers
-          .heardSince(0)
-          .flatMap((it) => (it.group === groupName('c') ? observers.hasReached(it, 'ipv4 a1') : [])),
+      one.read(({ known: { roster, paths } }) =>
+        roster.observers.flatMap((it) =>
+          it.group === groupName('c') ? paths.hasReached(it, 'ipv4 a1') : [],
+        ),
       ),
     );
     assert.deepEqual(paths, [false, false, false]);

@@ -4,8 +4,8 @@ import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
 import type { ObservedCache } from '../verdicts/address.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
-import type { Observed } from '../verdicts/messages.ts';
-import { OlderVerdicts } from './older-verdicts.ts';
+import { byName, type Observed } from '../verdicts/messages.ts';
+import { OlderVerdicts, olderMonitor } from './older-verdicts.ts';
 
 export interface OlderMonitorsOptions {
   readonly verdicts: Verdicts;
@@ -18,25 +18,17 @@ export interface OlderMonitorsOptions {
 export class OlderMonitors {
   readonly reader: OlderVerdicts;
   readonly #options: OlderMonitorsOptions;
-  readonly #inLegacyMode = new Map<MonitorName, GroupName>();
 
   constructor(options: OlderMonitorsOptions) {
     this.#options = options;
     this.reader = new OlderVerdicts(options.verdicts.known);
   }
 
-  /** Forgets the groups that have left. */
-  configure(): void {
-    const { groups } = this.#options.verdicts.known.config;
-    for (const [member, group] of this.#inLegacyMode)
-      if (!groups.has(group)) this.#inLegacyMode.delete(member);
-  }
-
   /** Returns the path at which a member of another group has its verdicts. */
   verdictsPath(member: MonitorName): string {
     if (this.#options.isDeveloperMonitor) return '/publish/CrStates';
     // In legacy mode, `?local` includes what the monitor has read from its peers, and so from this one.
-    return `/publish/CrStates?${this.#inLegacyMode.has(member) ? 'raw' : 'local'}`;
+    return `/publish/CrStates?${this.#options.verdicts.known.roster.member(member).isInLegacyMode ? 'raw' : 'local'}`;
   }
 
   /** Takes the answer of a member of another group. Returns the caches in it. */
@@ -52,8 +44,7 @@ export class OlderMonitors {
       some.some(({ name }) => answer.caches.has(name));
     // Only a monitor in legacy mode answers for every cachegroup.
     const isLegacy = !isDeveloperMonitor && [...verdicts.known.caches.byCachegroup.values()].every(isCovered);
-    if (isLegacy) this.#inLegacyMode.set(member, group);
-    else this.#inLegacyMode.delete(member);
+    verdicts.run({ kind: 'mode', member, isInLegacyMode: isLegacy });
     verdicts.run({ kind: 'responded', group, sentMs, arrivedMs: monotonicNow() });
     this.receive(group, isLegacy ? member : '', caches, sentMs);
     return caches.keys();
@@ -62,18 +53,19 @@ export class OlderMonitors {
   /** Takes the verdicts of one monitor, or with an empty name those of a whole group. They date from the request. */
   receive(group: GroupName, name: string, answer: PeerAnswer['caches'], atMs: number): void {
     const { verdicts } = this.#options;
-    const observer = this.reader.register(group, name);
-    const monitors =
-      group === verdicts.known.self.group ? [observer] : [observer, this.reader.register(group)];
-    const caches: ObservedCache[] = [];
+    const observer = olderMonitor(group, name);
+    const monitors = group === verdicts.known.self.group ? [observer] : [observer, olderMonitor(group)];
+    verdicts.run({ kind: 'heard', monitors, timeMs: atMs });
+    const caches: CacheName[] = [];
     const observations: Observed[] = [];
     for (const [cacheName, { lastPollMs, ...verdict }] of answer) {
       const cache = verdicts.known.caches.get(cacheName);
       if (cache === undefined) continue;
-      caches.push(cache);
-      observations.push(...this.reader.readVerdict(cache, { observer, verdict, lastPollMs, atMs }));
+      caches.push(cacheName);
+      observations.push(
+        ...this.reader.readVerdict(cache, { observer, verdict, lastPollMs, atMs }).map(byName),
+      );
     }
-    verdicts.run({ kind: 'heard', monitors, timeMs: atMs });
     verdicts.run({ kind: 'observed', observations, caches });
   }
 }

@@ -11,27 +11,28 @@ import type { Address, ObservedCache } from '../verdicts/address.ts';
 import { FAMILIES } from '../verdicts/families.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Observed } from '../verdicts/messages.ts';
-import { NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
+import type { Observation, PlainObservation } from '../verdicts/observation.ts';
+import { isSameMonitor, type MonitorId } from '../verdicts/roster-rows.ts';
 
-type OlderPoll = Pick<Observation, 'observer' | 'verdict' | 'lastPollMs' | 'atMs'>;
+type Row = Observed<ObservedCache>;
+
+/** Without a name it stands for the whole group. */
+export const olderMonitor = (group: GroupName, name = ''): MonitorId => ({ group, name, sharesPaths: false });
+
+type OlderPoll = Pick<PlainObservation, 'observer' | 'verdict' | 'lastPollMs' | 'atMs'>;
 
 /** Turns the verdicts of older monitors into observations. */
 export class OlderVerdicts {
   readonly #known: Verdicts['known'];
   /** The IP families over which each monitor has seen any cache up. It may not poll the other. */
-  readonly #families = new WeakMap<Observer, Set<Family>>();
+  readonly #families = new WeakMap<MonitorId, Set<Family>>();
 
   constructor(known: Verdicts['known']) {
     this.#known = known;
   }
 
-  /** Without a name it returns the whole group, from which second opinions come. */
-  register(group: GroupName, name = ''): Observer {
-    return this.#known.observers.register(group, name, false);
-  }
-
   /** Returns one observation for each IP family that the monitor polls. */
-  readVerdict(cache: ObservedCache, poll: OlderPoll): Observed[] {
+  readVerdict(cache: ObservedCache, poll: OlderPoll): Row[] {
     const { observer, verdict } = poll;
     // A monitor that sends no extra polls takes every verdict as it is.
     const { usesNetwork } = this.#known.config;
@@ -42,11 +43,15 @@ export class OlderVerdicts {
     const isForeignStatus =
       isAdminDown(text) && status === 'REPORTED' && !this.#known.isOwner(observer, cache);
     if (isLastState || isForeignStatus) return [];
-    const polled = getOrCreate(this.#families, observer, () => new Set());
+    const polled = getOrCreate(
+      this.#families,
+      this.#known.roster.find(observer) ?? observer,
+      () => new Set(),
+    );
     for (const family of FAMILIES) if (isUpOver(verdict, family)) polled.add(family);
     const usual = FAMILIES.filter((family) => polled.has(family) && (family === 'ipv4' ? hasIpv4 : hasIpv6));
     return (usual.length > 0 ? usual : cache.families.slice(0, 1)).flatMap((family) => {
-      const as = (result: Observation['result']): Observed =>
+      const as = (result: Observation['result']): Row =>
         observed(cache, family, { ...poll, result, isScheduled: true });
       if (!verdict.isAvailable || (usual.length > 0 && !isUpOver(verdict, family))) {
         // The text is that of the latest poll, which may have used the other family.
@@ -56,13 +61,13 @@ export class OlderVerdicts {
       }
       if (upFrom === undefined) return as('healthy');
       // Its own poll has failed, and a second opinion keeps the cache up.
-      const opinion = { ...poll, observer: this.register(groupName(upFrom)), isScheduled: false };
+      const opinion = { ...poll, observer: olderMonitor(groupName(upFrom)), isScheduled: false };
       return [observed(cache, family, { ...opinion, result: 'healthy' }), as('failed')];
     });
   }
 
   /** Takes a row of a report. An older monitor's verdict travels as one answer, which is split again here. */
-  readRow(row: Observed): Observed | Observed[] {
+  readRow(row: Row): Row | Row[] {
     const { caches, observation, isLastState } = row;
     const { observer, isScheduled } = observation;
     if (observer.sharesPaths) return row;
@@ -87,14 +92,16 @@ export const wantsEverything = ({ layout }: { readonly layout?: string | undefin
 export const causeInReport = (text: string, findings: SentFindings | undefined, wallMs: number): Cause =>
   findings ? receivedCause(text, findings) : parseStatusText(text, wallMs);
 
-const latestOf = (cache: ObservedCache, family: Family, monitor: Observer): Observation | undefined =>
-  cache.addresses.find((one) => one.family === family)?.observations.find((one) => one.observer === monitor);
+const latestOf = (cache: ObservedCache, family: Family, monitor: MonitorId): Observation | undefined =>
+  cache.addresses
+    .find((one) => one.family === family)
+    ?.observations.find((one) => isSameMonitor(one.observer, monitor));
 
 function observed(
   cache: ObservedCache,
   family: Family,
   poll: OlderPoll & Pick<Observation, 'result' | 'isScheduled'>,
-): Observed {
+): Row {
   const { observer, result, verdict, isScheduled, lastPollMs, atMs } = poll;
   const before = latestOf(cache, family, observer);
   const observation = {
@@ -110,7 +117,6 @@ function observed(
     sinceMs: result === 'healthy' ? null : before?.result === result ? before.sinceMs : atMs,
     lastPollMs,
     sequence: Math.round(atMs),
-    changedMs: NEVER,
   };
   return { caches: [cache], family, observation };
 }

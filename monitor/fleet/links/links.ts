@@ -1,12 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AssignedGroup } from '../../../common/assignment/document.ts';
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
-import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import type { SitePem } from './certificate.ts';
-import { MemberRotation } from './member-rotation.ts';
+import { type FailuresOf, MemberRotation } from './member-rotation.ts';
 import { MissingRoutes } from './missing-routes.ts';
 import { MonitorClient } from './monitor-client.ts';
 import { monitorUrl } from './peer-targets.ts';
@@ -24,20 +23,24 @@ export class Link {
   readonly group: GroupName;
   readonly kind: 'member' | 'group' | 'site';
   readonly members: readonly Member[];
-  /** The polls for verdicts turn it, and so find out for all other requests who responds. */
+  /** The polls for verdicts turn it. */
   readonly rotation: MemberRotation;
-  /** A large report takes long to write, so this has the times of all requests. */
-  readonly distance = new LastingMinimum();
 
-  /** @param seed makes monitors start with different members */
-  constructor(group: GroupName, kind: Link['kind'], members: readonly Member[], seed: string) {
+  constructor(
+    group: GroupName,
+    kind: Link['kind'],
+    members: readonly Member[],
+    { self, failuresOf }: LinksOptions,
+  ) {
     this.name = kind === 'member' ? `member ${members[0]?.name}` : group;
     this.group = group;
     this.kind = kind;
     this.members = members;
     this.rotation = new MemberRotation(
       members.map(({ name }) => name),
-      stableHash(`${seed} groups ${group}`),
+      // Monitors start with different members.
+      stableHash(`${self} groups ${group}`),
+      failuresOf,
     );
   }
 
@@ -57,6 +60,9 @@ export interface LinksOptions {
   readonly userAgent: string;
   /** Returns this site's current certificate; absent without the key `site`. */
   readonly sitePem?: (() => SitePem) | undefined;
+  readonly failuresOf: FailuresOf;
+  /** Gets the time until each response of another group. */
+  readonly onTimed?: (group: GroupName, durationMs: number) => void;
   /** A monotonic clock; for tests. */
   readonly now?: () => number;
 }
@@ -65,25 +71,29 @@ export interface LinksOptions {
 export class Links {
   readonly client: MonitorClient;
   readonly missing: MissingRoutes;
-  readonly #self: MonitorName;
+  readonly #options: LinksOptions;
   #all: readonly Link[] = [];
 
-  constructor({ self, userAgent, sitePem, now = monotonicNow }: LinksOptions) {
-    this.#self = self;
+  constructor(options: LinksOptions) {
+    const { userAgent, sitePem, onTimed, now = monotonicNow } = options;
+    this.#options = options;
     this.missing = new MissingRoutes(now);
-    this.client = new MonitorClient(userAgent, sitePem, this.missing, (url, ms) => this.distanceTo(url, ms));
+    this.client = new MonitorClient(userAgent, sitePem, this.missing, (url, durationMs) => {
+      const link = this.#all.find(({ members }) => members.some((one) => url.startsWith(`${one.url}/`)));
+      if (link !== undefined) onTimed?.(link.group, durationMs);
+    });
   }
 
   /** Links to these groups from now on. A link stays the same object while its members are the same. */
   apply(groups: readonly AssignedGroup[], own?: GroupName): void {
-    const self = this.#self;
+    const options = this.#options;
     const links = groups.flatMap(({ name: group, members, isSite }) => {
       const reachable = members.flatMap(({ name, host, port }) => {
         const url = isSite ? name.replace(/\/$/, '') : monitorUrl(host, port);
-        return url === null || (group === own && name === self) ? [] : { name, url };
+        return url === null || (group === own && name === options.self) ? [] : { name, url };
       });
-      if (group === own) return reachable.map((member) => new Link(group, 'member', [member], self));
-      return reachable.length === 0 ? [] : new Link(group, isSite ? 'site' : 'group', reachable, self);
+      if (group === own) return reachable.map((member) => new Link(group, 'member', [member], options));
+      return reachable.length === 0 ? [] : new Link(group, isSite ? 'site' : 'group', reachable, options);
     });
     const known = new Map(this.#all.map((link) => [link.name, link]));
     this.#all = links.map((link) => {
@@ -103,20 +113,8 @@ export class Links {
     return null;
   }
 
-  /** Notes the time until a monitor's response. Returns the least such time of its link. */
-  distanceTo(url: string, durationMs: number): number {
-    const link = this.#all.find(({ members }) => members.some((one) => url.startsWith(`${one.url}/`)));
-    link?.distance.add(monotonicNow(), durationMs);
-    return link?.distance.value ?? durationMs;
-  }
-
   /** Returns true unless a monitor is known to have only verdicts. */
   sendsReports(monitor: MonitorName): boolean {
     return !this.missing.has(this.urlOf(monitor) ?? '', OBSERVATIONS_ROUTE);
-  }
-
-  /** Returns true if a monitor has responded to its last poll, or has had none yet. */
-  isAnswering(monitor: MonitorName): boolean {
-    return this.#all.some(({ rotation }) => rotation.isAnswering(monitor));
   }
 }

@@ -5,9 +5,8 @@ import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { PeerStates } from '../../peers/peer-states.ts';
-import { threeReportsMs, twoReportsMs } from '../verdicts/timing.ts';
+import { twoReportsMs } from '../verdicts/timing.ts';
 import { Handover } from './handover.ts';
-import { MemberLiveness, type MemberPollOutcome } from './member-liveness.ts';
 import { membersOf, Responsibility } from './responsibility.ts';
 import { type GroupNews, type TakeoverConfig, Takeovers } from './takeovers.ts';
 
@@ -25,8 +24,6 @@ export interface OwnershipConfig extends TakeoverConfig {
   readonly onlyCaches?: ReadonlySet<CacheName> | null;
   /** All caches of the snapshot. */
   readonly monitoredCaches: readonly MonitoredCache[];
-  /** The time that a starting member gets to poll its caches for the first time. */
-  readonly startTimeoutMs: number;
   /** A warning is logged if the new owner of a cache answers for this long without reporting it. */
   readonly handoverTimeoutMs: number;
 }
@@ -41,7 +38,6 @@ export type Reporter =
  * reports it, so every cache always has a poller.
  */
 export class CacheOwnership {
-  readonly liveness = new MemberLiveness();
   readonly takeovers: Takeovers;
   readonly #options: OwnershipOptions;
   readonly #handover = new Handover();
@@ -57,26 +53,12 @@ export class CacheOwnership {
   /** Applies a new plan and updates `polledElsewhere`. */
   configure(config: OwnershipConfig, nowMs: number): void {
     this.#config = config;
-    this.liveness.track(
-      membersOf(config.assignment)
-        .map(({ name }) => name)
-        .filter((name) => name !== this.#options.self),
-      config,
-      nowMs,
-    );
     const [before, next] = [
       this.#responsibility,
       new Responsibility(config.assignment, this.#options.self, { liveMembers: new Set() }),
     ];
     this.takeovers.keepOnly((one) => before?.ownersOf(one).join() === next.ownersOf(one).join());
-    this.#distribute(nowMs);
-  }
-
-  /** Records a poll of a member of this monitor's group. Returns true if the ownership changed. */
-  memberPolled(name: MonitorName, outcome: MemberPollOutcome, timeMs: number): boolean {
-    if (!this.liveness.polled(name, outcome, timeMs)) return false;
-    this.#distribute(timeMs);
-    return true;
+    this.distribute(nowMs);
   }
 
   /**
@@ -109,8 +91,8 @@ export class CacheOwnership {
   tick(nowMs: number): { readonly hasChanged: boolean; readonly overdue: readonly CacheName[] } {
     if (this.#config === null || this.#responsibility === null) return { hasChanged: false, overdue: [] };
     const { handoverTimeoutMs } = this.#config;
-    const hasFailedOver = this.takeovers.tick(this.#config, this.#responsibility, nowMs);
-    if (hasFailedOver) this.#distribute(nowMs);
+    const hasFailedOver = this.takeovers.tick(this.#config, this.#responsibility);
+    if (hasFailedOver) this.distribute(nowMs);
     const overdue = this.#handover.overdue(nowMs, handoverTimeoutMs, (cache) => this.#hasOwner(cache));
     return { hasChanged: hasFailedOver, overdue };
   }
@@ -151,11 +133,12 @@ export class CacheOwnership {
     return this.#responsibility.isPolledHere(cachegroup) && this.#options.members.opinions(name).length > 0;
   }
 
-  #distribute(nowMs: number): void {
+  /** Updates `polledElsewhere`. Call it when a member has died or come back. */
+  distribute(nowMs: number): void {
     if (this.#config === null) return;
     const { assignment, onlyCaches = null, monitoredCaches } = this.#config;
     const { self, states } = this.#options;
-    const presence = { liveMembers: new Set(this.liveness.live), takeovers: this.takeovers.current };
+    const presence = { liveMembers: new Set(this.#liveMembers()), takeovers: this.takeovers.current };
     const responsibility = new Responsibility(assignment, self, presence, onlyCaches);
     const elsewhere = new Set<CacheName>();
     const gone = new Set(this.#handover.caches);
@@ -191,15 +174,21 @@ export class CacheOwnership {
 
   /** Returns true if any monitor that has to poll the cache answers. */
   #hasOwner(cache: CacheName): boolean {
-    const { members, news } = this.#options;
-    const { assignment, peerIntervalMs = 0 } = this.#config ?? {};
-    const heard =
-      assignment?.groups.filter(
-        ({ name }) => name !== assignment.group && news.silenceMs(name) < threeReportsMs({ peerIntervalMs }),
-      ) ?? [];
+    const { roster, config } = this.#options.news.known;
+    const isHeardOwner = (name: GroupName): boolean =>
+      !roster.isGroupSilent(name) && this.#isOwner({ kind: 'group', name }, cache);
     return (
-      heard.some(({ name }) => this.#isOwner({ kind: 'group', name }, cache)) ||
-      members.available.some(({ name }) => this.#isOwner({ kind: 'member', name }, cache))
+      [...config.groups.keys()].some(isHeardOwner) ||
+      this.#liveMembers().some((name) => this.#isOwner({ kind: 'member', name }, cache))
+    );
+  }
+
+  /** A member that the roster does not have yet is live. */
+  #liveMembers(): readonly MonitorName[] {
+    const { self, news } = this.#options;
+    const members = this.#config === null ? [] : membersOf(this.#config.assignment);
+    return members.flatMap(({ name }) =>
+      name !== self && news.known.roster.member(name).isLive ? name : [],
     );
   }
 }

@@ -3,8 +3,9 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/strings.ts';
 import type { Address, ObservedCache } from '../verdicts/address.ts';
-import { isAnswer, type Observation, type Observer } from '../verdicts/observation.ts';
-import { type Observers, pathKey } from '../verdicts/observers.ts';
+import { isAnswer, type Observation } from '../verdicts/observation.ts';
+import { type Paths, pathKey } from '../verdicts/paths.ts';
+import type { Observer } from '../verdicts/roster-rows.ts';
 import { JITTER_MS } from '../verdicts/timing.ts';
 
 export interface Neglect {
@@ -49,7 +50,7 @@ export interface Choice extends Pick<Neglect, 'addresses'> {
   readonly cachegroup: CachegroupName;
   /** The monitors whose groups may be chosen. */
   readonly monitors: readonly Observer[];
-  readonly observers: Pick<Observers, 'normallyReaches'>;
+  readonly paths: Pick<Paths, 'normallyReaches'>;
   /** A lower number is better. */
   readonly rankOf: (group: GroupName) => number;
   /** As in `timing.ts`. */
@@ -68,7 +69,7 @@ export function chooseStandIn({
   cachegroup,
   addresses,
   monitors,
-  observers,
+  paths: known,
   rankOf,
   maxSilenceMs,
   needsAnswer,
@@ -88,7 +89,7 @@ export function chooseStandIn({
     const order = [
       Number(members.every((one) => reachesNoCache(one, maxSilenceMs))),
       addresses.filter((address) => address.lostPaths.some(isMember) && !answers(address)).length,
-      -paths.filter((path) => members.some((one) => observers.normallyReaches(one, path))).length,
+      -paths.filter((path) => members.some((one) => known.normallyReaches(one, path))).length,
       rankOf(group),
       Number(!hasAnswer),
       Math.floor(probeMs / JITTER_MS),

@@ -5,9 +5,8 @@ import { keepOnly } from '../../../common/maps.ts';
 import type { Placement } from '../../../common/sites/split.ts';
 import { OWN_SITE, type SiteSplit } from '../reports/other-sites.ts';
 import type { Knowledge } from '../verdicts/knowledge.ts';
-import { NEVER, type Observer } from '../verdicts/observation.ts';
+import { NEVER, type Observer } from '../verdicts/roster-rows.ts';
 import { maxSilenceMs, newsMs } from '../verdicts/timing.ts';
-import { UnreachableGroups } from './failover.ts';
 import type { Responsibility, Takeover } from './responsibility.ts';
 import { chooseStandIn, neglectedAddresses } from './stand-in.ts';
 
@@ -32,8 +31,6 @@ export interface TakeoverConfig {
 /** What this monitor knows of the other groups now. */
 export interface GroupNews {
   readonly known: Readonly<Knowledge>;
-  /** Returns the time since the latest news of a group, which may have come through a third one. */
-  silenceMs(group: GroupName): number;
   /** Returns true once a request to the site has ended, and the first ones to all others. */
   hasAsked(site: GroupName): boolean;
   /** Returns null if the site does not respond to this monitor. */
@@ -45,10 +42,9 @@ export interface GroupNews {
  * other come to the same result. Where they do not, a cachegroup is polled twice.
  */
 export class Takeovers {
+  /** The groups and sites that have been silent for their failover time. */
+  silent: ReadonlySet<GroupName> = new Set();
   readonly #news: GroupNews;
-  readonly #groups = new UnreachableGroups();
-  // A site that is not running yet must take nothing away, so the wait does not restart with this process.
-  readonly #sites = new UnreachableGroups({ countsEarlierSilence: true });
   /** The time since which only other groups have had answers from some cache of each cachegroup. */
   #neglectedMs = new Map<CachegroupName, number>();
   /** The last time at which only second opinions kept such a cache in service. */
@@ -63,14 +59,6 @@ export class Takeovers {
     return this.#current;
   }
 
-  get silentGroups(): ReadonlySet<GroupName> {
-    return this.#groups.groups;
-  }
-
-  get silentSites(): ReadonlySet<GroupName> {
-    return this.#sites.groups;
-  }
-
   /** Ends the takeovers of the cachegroups that a new plan gives to another owner. */
   keepOnly(hasSameOwner: (cachegroup: CachegroupName) => boolean): void {
     this.#current = new Map([...this.#current].filter(([cachegroup]) => hasSameOwner(cachegroup)));
@@ -78,31 +66,30 @@ export class Takeovers {
   }
 
   /** Returns true if `current` has changed. */
-  tick(config: TakeoverConfig, responsibility: Responsibility, nowMs: number): boolean {
-    const { assignment, sites, groupFailoverMs } = config;
+  tick(config: TakeoverConfig, responsibility: Responsibility): boolean {
+    const { sites, groupFailoverMs } = config;
     const news = this.#news;
-    const silenceMs = (group: GroupName): number => news.silenceMs(group);
-    const staffed = assignment.groups.filter(
-      ({ name, members }) => name !== assignment.group && members.length > 0,
-    );
-    this.#groups.track(staffed.flatMap(({ name, isSite }) => (isSite ? [] : name)));
-    this.#groups.tick(nowMs, groupFailoverMs, silenceMs);
-    this.#sites.track(sites?.others.filter((site) => news.hasAsked(site)) ?? []);
-    this.#sites.tick(nowMs, sites?.failoverMs ?? 0, silenceMs);
-
-    const { self, observers, caches, silence } = news.known;
-    const names = new Set([assignment.group, ...staffed.map(({ name }) => name)]);
+    const {
+      self,
+      roster,
+      paths,
+      caches,
+      config: { groups },
+    } = news.known;
+    const isSite = (group: GroupName): boolean => sites?.others.includes(group) === true;
+    const hasFailedOver = (group: GroupName): boolean =>
+      isSite(group)
+        ? news.hasAsked(group) && roster.hasFailedOver(group, sites?.failoverMs ?? 0)
+        : roster.hasFailedOver(group, groupFailoverMs);
+    this.silent = new Set([...groups.keys()].filter(hasFailedOver));
     // A stand-in without current news is replaced.
-    const heardSinceMs = self.heardMs - newsMs(config);
-    const heard = observers
-      .heardSince(heardSinceMs)
-      .filter(({ sharesPaths, group }) => sharesPaths && names.has(group));
+    const heard = roster.heard().filter(({ sharesPaths, group }) => sharesPaths && roster.has(group));
     const [before, neglectedMs] = [this.#current, this.#neglectedMs];
     const current = new Map<CachegroupName, Takeover>();
     this.#neglectedMs = new Map();
     // All other caches answer their owner.
     const notable = Map.groupBy(caches.notable, ({ cachegroup }) => cachegroup);
-    const mayBeAbsent = this.silentGroups.size > 0 || sites != null;
+    const mayBeAbsent = this.silent.size > 0 || sites != null;
     for (const cachegroup of caches.byCachegroup.keys()) {
       if (!mayBeAbsent && !notable.has(cachegroup)) continue;
       const owners = responsibility.ownersOf(cachegroup);
@@ -114,11 +101,9 @@ export class Takeovers {
       if (neglected.addresses.length > 0) this.#neglectedMs.set(cachegroup, sinceMs);
       if (neglected.lacksPoller) this.#unpolledMs.set(cachegroup, self.heardMs);
       // Another member of the stand-in may have begun a moment earlier.
-      const wasUnpolled = (this.#unpolledMs.get(cachegroup) ?? NEVER) >= heardSinceMs;
+      const wasUnpolled = (this.#unpolledMs.get(cachegroup) ?? NEVER) >= self.heardMs - newsMs(config);
       // A silent site has its own failover time.
-      const isSiteSilent = owners.some(
-        (one) => sites?.others.includes(one) && silenceMs(one) > silence.limitMs,
-      );
+      const isSiteSilent = owners.some((one) => isSite(one) && roster.isGroupSilent(one));
       const isOverdue = wasUnpolled && !isSiteSilent && self.heardMs - sinceMs >= groupFailoverMs;
       const absences = owners.map((owner) => this.#absence(owner, cachegroup));
       let cause: Takeover['cause'] | undefined = absences.includes(undefined) ? undefined : absences[0];
@@ -139,7 +124,7 @@ export class Takeovers {
       const standIn = chooseStandIn({
         cachegroup,
         monitors,
-        observers,
+        paths,
         rankOf,
         maxSilenceMs: maxSilenceMs(news.known.config),
         addresses: neglected.addresses,
@@ -154,7 +139,7 @@ export class Takeovers {
 
   /** Returns why a group cannot be relied on for a cachegroup, or undefined if it can. */
   #absence(group: GroupName, cachegroup: CachegroupName): 'silent' | 'split' | undefined {
-    if (this.silentGroups.has(group) || this.silentSites.has(group)) return 'silent';
+    if (this.silent.has(group)) return 'silent';
     return this.#news.splitOf(group)?.share?.has(cachegroup) === false ? 'split' : undefined;
   }
 }

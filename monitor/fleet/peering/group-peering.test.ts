@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RequestListener, ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import type { AssignedGroup } from '../../../common/assignment/document.ts';
 import { Deadline } from '../../../common/http/client.ts';
 import { cacheName, groupName, monitorName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
@@ -33,14 +34,20 @@ async function memberOf(t: TestContext, name: string, body: string) {
   return { name: monitorName(name), host: '127.0.0.1', port };
 }
 
+/** The verdicts and the links of a monitor of emea, whose roster has these groups. */
+function emeaBeside(t: TestContext, groups: readonly AssignedGroup[]) {
+  const emea = verdictsOf('emea', {}, groups);
+  return { ...emea, links: linksOf(t, [], (name) => emea.verdicts.known.roster.member(name).failures) };
+}
+
 it('a member whose answers cannot be read does not make its group unreachable', async (t) => {
   const members = [await memberOf(t, 'apac-0', '<html>'), await memberOf(t, 'apac-1', states)];
+  const groups = [{ name: groupName('apac'), cachegroups: [], members }];
   const events: AvailabilityEvent[] = [];
   let answers = 0;
   const asking = new GroupPeering({
-    links: linksOf(t),
     userAgent: 'traffic_monitor/1.2.3',
-    ...verdictsOf('emea'),
+    ...emeaBeside(t, groups),
     onEvent: (event) => events.push(event),
     onAnswer: () => {
       answers++;
@@ -48,7 +55,7 @@ it('a member whose answers cannot be read does not make its group unreachable', 
     onFault: (error) => assert.fail(String(error)),
   });
   t.after(() => asking.stop());
-  asking.apply([{ name: groupName('apac'), cachegroups: [], members }], null, options);
+  asking.apply(groups, null, options);
   await until('the group has answered often', () => answers >= 10);
   assert.deepEqual(
     events.map(({ isAvailable }) => isAvailable),
@@ -89,12 +96,15 @@ async function reportingGroup(
 }
 
 /** The peering of a monitor of emea. `answers` has the group and the known caches of each answer. */
-function peeringOf(t: TestContext, onFault = (error: unknown): unknown => assert.fail(String(error))) {
-  const emea = verdictsOf('emea');
+function peeringOf(
+  t: TestContext,
+  groups: readonly AssignedGroup[] = [],
+  onFault = (error: unknown): unknown => assert.fail(String(error)),
+) {
+  const emea = emeaBeside(t, groups);
   const answers: string[][] = [];
-  const links = linksOf(t);
+  const { links } = emea;
   const peering = new GroupPeering({
-    links,
     ...emea,
     userAgent: 'traffic_monitor/1.2.3',
     onEvent: () => {},
@@ -145,7 +155,7 @@ describe('the report of another group', () => {
   it('is fetched again after an internal error', async (t) => {
     const { group } = await reportingGroup(t);
     const faults: unknown[] = [];
-    const { peering, answers, reports } = peeringOf(t, (error) => faults.push(error));
+    const { peering, answers, reports } = peeringOf(t, [], (error) => faults.push(error));
     const bug = new Error('a bug');
     t.mock.method(reports, 'request').mock.mockImplementationOnce(() => assert.fail(bug));
     peering.apply([group], null, options);
@@ -187,7 +197,7 @@ describe('the report of another group', () => {
       response.writeHead(isFailing ? 503 : 200).end(states),
     );
     const { group, requests } = await reportingGroup(t);
-    const { peering, links } = peeringOf(t);
+    const { peering, links } = peeringOf(t, [amer]);
     peering.apply([amer, group], null, options);
     await until('a relay is requested', () => requests.some(({ relay }) => relay.length > 0));
     const first = requests.find(({ relay }) => relay.length > 0);
@@ -265,10 +275,11 @@ describe("a developer's monitor", () => {
       info: line('info'),
       debug: () => {},
     } as Log;
+    const member = { name: monitorName('localhost:9080'), host: '127.0.0.1', port };
+    const groups = [{ name: groupName('running-monitors'), cachegroups: [], members: [member] }];
     const asking = new GroupPeering({
-      links: linksOf(t),
       userAgent: 'traffic_monitor/1.2.3',
-      ...verdictsOf('emea'),
+      ...emeaBeside(t, groups),
       self: monitorName('laptop'),
       isDeveloperMonitor: true,
       log,
@@ -277,12 +288,7 @@ describe("a developer's monitor", () => {
       onFault: (error) => assert.fail(String(error)),
     });
     t.after(() => asking.stop());
-    const member = { name: monitorName('localhost:9080'), host: '127.0.0.1', port };
-    asking.apply(
-      [{ name: groupName('running-monitors'), cachegroups: [], members: [member] }],
-      null,
-      options,
-    );
+    asking.apply(groups, null, options);
     await until('it was asked often', () => asked > 5);
     assert.deepEqual(lines, [
       'warning: monitor localhost:9080 does not report the caches that are not in developer_caches: bad HTTP status: 404; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network',

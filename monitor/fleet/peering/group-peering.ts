@@ -27,8 +27,9 @@ import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
 import type { GroupFinding } from '../reports/report-reader.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
-import { NEVER, type Observation } from '../verdicts/observation.ts';
-import { HOP_MS, PROBE_INTERVAL_MS } from '../verdicts/timing.ts';
+import type { PlainObservation } from '../verdicts/observation.ts';
+import { NEVER } from '../verdicts/roster-rows.ts';
+import { PROBE_INTERVAL_MS } from '../verdicts/timing.ts';
 import { GroupPoller, type GroupResult } from './group-poller.ts';
 import { parsePeerPoll } from './parse-peer-poll.ts';
 import type { PeerPollOptions } from './peer-poller.ts';
@@ -62,8 +63,6 @@ interface MemberRecord {
   /** The result of the last request, and its failure if that was a request for a report. */
   contact?: PeerContact;
   failure?: ReportFailure | null;
-  /** In ms since the epoch. */
-  lastAnswerMs?: number;
   /** The cursor of its last report, and the groups that it was asked to relay. */
   report?: { cursor: number; cursorOf: string | undefined; relay: readonly GroupName[] } | undefined;
 }
@@ -78,10 +77,6 @@ export class GroupPeering {
   readonly #members = new Map<MonitorName, MemberRecord>();
   readonly #memberVerdicts = new MemberVerdicts();
   readonly #relays = new Relays();
-  /** The last answer of each group, in ms since the epoch. */
-  readonly #lastAnswerMs = new Map<GroupName, number>();
-  /** The start of the first request to each group that has had no response since. */
-  readonly #askedMs = new Map<GroupName, number>();
   /** The last request for all paths that each group, or each member of this one, has answered. */
   readonly #pathsMs = new Map<string, number>();
   #unpolled = new Set<GroupName>();
@@ -97,7 +92,7 @@ export class GroupPeering {
       links: options.links,
       verdictsPath: (member) => options.older.verdictsPath(member),
       seed: `${options.self} groups`,
-      stretch: () => options.verdicts.known.stretch,
+      pace: () => options.verdicts.known.pace,
       ...(options.isDeveloperMonitor === true
         ? {}
         : {
@@ -135,8 +130,7 @@ export class GroupPeering {
         ...members.map((one) => one.name),
       ]),
     );
-    for (const map of [this.#members, this.#lastAnswerMs, this.#askedMs, this.#pathsMs])
-      keepOnly<string, unknown>(map, names);
+    for (const map of [this.#members, this.#pathsMs]) keepOnly<string, unknown>(map, names);
     this.#relays.keepOnly(names);
     this.#memberVerdicts.keepOnly(names);
     this.#options.links.apply(own === null ? groups : [...groups, own], own?.name);
@@ -149,7 +143,7 @@ export class GroupPeering {
   /** Asks these groups for their changes. It asks all if none is named, or if one needs a third to pass its news on. */
   pollEarly(groups?: ReadonlySet<GroupName>): void {
     if (this.#options.isDeveloperMonitor === true) return;
-    const needsRelay = groups !== undefined && this.#unheardGroups().some((one) => groups.has(one));
+    const needsRelay = groups !== undefined && this.#unreached().some((one) => groups.has(one));
     this.#poller.pollEarly(needsRelay ? undefined : groups);
   }
 
@@ -178,11 +172,6 @@ export class GroupPeering {
     return this.states.sorted.flatMap(({ name, isAvailable }) => (isAvailable ? [] : name));
   }
 
-  /** Returns the time of a group's last answer in ms since the epoch, or null if there was none. */
-  lastAnswerMs(group: GroupName): number | null {
-    return this.#lastAnswerMs.get(group) ?? null;
-  }
-
   stop(): void {
     this.#poller.stop();
   }
@@ -206,17 +195,17 @@ export class GroupPeering {
   async #fetchReport(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
     const { name, url } = member;
     const { verdicts, reports, links } = this.#options;
-    const { roundTripMs } = verdicts.known.contacts;
+    const { roster, pace } = verdicts.known;
     const site = isSiteUrl(url) ? siteOfGroup(group) : undefined;
     // A new connection, its TLS handshake and a lost packet cost a round trip each.
-    const timeoutMs = verdicts.known.stretch * this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
+    const timeoutMs = pace.longer(this.#timeoutMs) + (site === undefined ? 2 : 3) * roster.roundTripMs;
     const fetch = (request: Partial<ReportRequest>): Promise<ReportOutcome> =>
       fetchReport(links.client, url, request, { cdn: verdicts.known.config.cdn, site }, timeoutMs);
     const record = getOrCreate(this.#members, name, (): MemberRecord => ({}));
     // An older monitor logs each request, so it only ever gets this short one.
     const test = record.report || site !== undefined ? null : await fetch({ isWhole: false });
     if (test?.kind === 'failure') return test;
-    const relay = this.#relays.choose(group, this.#unheardGroups());
+    const relay = this.#relays.choose(group, this.#unreached());
     const last = record.report;
     const hasNewRelay = relay.some((other) => !last?.relay.includes(other));
     const isWhole = !isEarly || last === undefined || hasNewRelay;
@@ -231,7 +220,6 @@ export class GroupPeering {
       ...(isWhole && { wantsPaths }),
       ...(group === this.#own?.name && { ownRevision: this.#memberVerdicts.revisionOf(name) }),
     };
-    if (!this.#askedMs.has(group)) this.#askedMs.set(group, nowMs);
     const outcome = await fetch(reports.request(group, wanted, last?.cursorOf));
     if (outcome.kind === 'report') {
       const { reached = [], cursor, site: from } = outcome.report;
@@ -253,38 +241,32 @@ export class GroupPeering {
     return { kind: 'failure', failure, isUnknownRoute: false };
   }
 
-  /** Returns the groups that need a relay: those that fail or are overdue, and the own if one of its members fails. */
-  #unheardGroups(): readonly GroupName[] {
-    const { contacts, stretch } = this.#options.verdicts.known;
-    const nowMs = monotonicNow();
-    // A monitor that is short of CPU finds every group overdue, and must not ask for more.
-    const isOverdue = (group: GroupName): boolean =>
-      stretch === 1 && nowMs - (this.#askedMs.get(group) ?? nowMs) > HOP_MS + 2 * contacts.roundTripTo(group);
-    const failing = this.states.sorted.flatMap(({ name, error }) =>
-      error !== null || isOverdue(name) ? name : [],
-    );
-    const isFailing = ({ name }: { name: MonitorName }): boolean => this.member(name).contact?.error != null;
-    return this.#own?.members.some(isFailing) === true ? [...failing, this.#own.name] : failing;
+  #unreached(): readonly GroupName[] {
+    return this.#options.verdicts.known.roster.unreached(monotonicNow());
   }
 
   #record(result: GroupResult): void {
-    const { group, member, endMs, outcome, isGroupUnreachable } = result;
-    const { polled, known } = this.#read(result);
+    const { verdicts } = this.#options;
+    const { group, member, endMs, outcome } = result;
+    if (outcome === null) {
+      verdicts.run({ kind: 'request-ended', member, isUsable: true });
+      return;
+    }
+    const unreached = this.#unreached().length;
+    const { polled, known } = this.#read(result, outcome);
     const error = polled.outcome.kind === 'error' ? polled.outcome.reason : null;
-    const unheard = this.#unheardGroups().length;
-    if (error === null) this.#askedMs.delete(group);
+    verdicts.run({ kind: 'request-ended', member, isUsable: error === null });
     // The balancer of a dead site responds with 503 too.
     if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(result.url))
-      this.#options.verdicts.run({ kind: 'starting', group });
+      verdicts.run({ kind: 'starting', group });
     const record = getOrCreate(this.#members, member, (): MemberRecord => ({}));
     const hasChanged = (record.contact?.error === null) !== (error === null);
     const since = sinceAfter(record.contact?.since ?? null, hasChanged, endMs);
     record.contact = { error, since, isUnreadable: isUnreadable(polled.outcome) };
     record.failure = 'isUnknownRoute' in outcome ? outcome : null;
     if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
-    // One failed member does not make its group unreachable while there is another member to try. An
-    // unreadable answer does not either: the last answer of another member counts until it expires.
-    const hasOther = outcome.kind === 'failure' ? !isGroupUnreachable : this.isReachable(group);
+    // One failed member does not make its group unreachable while there is another member to try.
+    const hasOther = !verdicts.known.roster.isFailing(group);
     const isPartial = outcome.kind === 'report' && !outcome.isWhole;
     if (group !== this.#own?.name && (error === null ? !isPartial : !hasOther)) {
       this.states.store(polled);
@@ -293,26 +275,22 @@ export class GroupPeering {
       if (this.#unpolled.delete(group)) this.#options.onProgress?.();
     }
     // The other groups may know what this one has seen.
-    if (this.#unheardGroups().length > unheard) this.pollEarly();
+    if (this.#unreached().length > unreached) this.pollEarly();
     if (error !== null || group === this.#own?.name) return;
     if (this.#throttle.reset(group))
       this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
-    record.lastAnswerMs = endMs;
-    this.#lastAnswerMs.set(group, endMs);
     this.#options.onAnswer(group, known, endMs);
   }
 
   /** Passes a response on to the verdicts. Returns it as a peer's answer, with the caches whose state it knows. */
-  #read({ group, member, url, endMs, durationMs, outcome }: GroupResult): {
+  #read(
+    { group, member, url, endMs, durationMs }: GroupResult,
+    outcome: NonNullable<GroupResult['outcome']>,
+  ): {
     polled: PolledPeer<GroupName>;
     known: Iterable<CacheName>;
   } {
-    const { reports, older, links, verdicts } = this.#options;
-    if (outcome.kind !== 'failure') {
-      const distanceMs = links.distanceTo(url, durationMs);
-      const uplink = outcome.kind === 'report' && outcome.isWhole ? (outcome.report.uplink ?? {}) : null;
-      verdicts.run({ kind: 'located', group, distanceMs, uplink });
-    }
+    const { reports, older } = this.#options;
     const times = { endMs, monotonicMs: monotonicNow() };
     if (outcome.kind !== 'report') {
       const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
@@ -349,7 +327,7 @@ function* knownIn(findings: () => ReadonlyMap<CacheName, GroupFinding>): Iterabl
 }
 
 /** Returns a poll as `/publish/DistributedPeerStates` shows it. */
-function peerVerdictOf({ result, verdict, lastPollMs }: Observation): PeerVerdict {
+function peerVerdictOf({ result, verdict, lastPollMs }: PlainObservation): PeerVerdict {
   const cause = result === 'failed' ? described(`REPORTED - ${statusText(verdict)}`) : verdict.cause;
   return { ...verdict, cause, lastPollMs };
 }

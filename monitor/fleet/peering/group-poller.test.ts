@@ -8,6 +8,8 @@ import { badStatus } from '../../poll/fetch-failure.ts';
 import { linksOf } from '../../testing/links.ts';
 import { onRequest, type RunningServer, tcpServer } from '../../testing/servers.ts';
 import type { Listen } from '../links/change-listener.ts';
+import { Pace } from '../verdicts/pace.ts';
+import { NO_CONFIG } from '../verdicts/verdicts-config.ts';
 import { GroupPoller, type GroupPollerOptions, type GroupResult } from './group-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
 import { queueReport } from './report-queue.ts';
@@ -63,12 +65,19 @@ const groupOf = (name: string, members: readonly Member[]): AssignedGroup => ({
 /** A poller that gets its links from `apply`. */
 function linkedPoller(
   t: TestContext,
-  options: Pick<GroupPollerOptions, 'onResult' | 'listen' | 'fetchReport' | 'stretch'>,
+  options: Pick<GroupPollerOptions, 'onResult' | 'listen' | 'fetchReport'>,
+  stretch = () => 1,
 ) {
-  const links = linksOf(t);
+  const failures = new Map<string, number>();
+  const failuresOf = (name: string): number => failures.get(name) ?? 0;
+  const links = linksOf(t, [], failuresOf);
   const poller = new GroupPoller({
     ...{ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-1', verdictsPath: () => '/publish/CrStates?local' },
-    ...{ links, ...options },
+    ...{ links, ...options, pace: () => new Pace(NO_CONFIG, stretch()) },
+    onResult: (result) => {
+      failures.set(result.member, result.outcome?.kind === 'failure' ? failuresOf(result.member) + 1 : 0);
+      options.onResult(result);
+    },
   });
   t.after(() => poller.stop());
   return {
@@ -77,7 +86,7 @@ function linkedPoller(
       poller.apply(polling);
     },
     pollEarly: () => poller.pollEarly(),
-    isAnswering: (name: string) => links.isAnswering(monitorName(name)),
+    isAnswering: (name: string) => failuresOf(name) === 0,
     isOlder: (name: string) => links.missing.has(`${links.urlOf(monitorName(name))}`, OBSERVATIONS_ROUTE),
   };
 }
@@ -144,8 +153,7 @@ describe('the members of another group', () => {
     const { poller, answers } = pollerOf(t);
     poller.apply([groupOf('apac', members)], pollOptions);
     await until('the other one has answered often', () => members[1].asked >= 10);
-    assert.ok(answers.some(({ outcome }) => outcome.kind === 'failure'));
-    assert.ok(answers.every(({ isGroupUnreachable }) => !isGroupUnreachable));
+    assert.ok(answers.some(({ outcome }) => outcome?.kind === 'failure'));
     assert.ok(members[0].asked < members[1].asked);
     assert.equal(poller.isAnswering(monitorName('apac-0')), false);
     assert.equal(poller.isAnswering(monitorName('apac-1')), true);
@@ -156,9 +164,9 @@ describe('the members of another group', () => {
     for (const member of members) member.isHealthy = false;
     const { poller, answers } = pollerOf(t);
     poller.apply([groupOf('apac', members)], pollOptions);
-    await until('the group is unreachable', () => answers.at(-1)?.isGroupUnreachable === true);
+    await until('the group is unreachable', () => members.every(({ name }) => !poller.isAnswering(name)));
     members[1].isHealthy = true;
-    await until('it answers', () => answers.at(-1)?.outcome.kind === 'answer');
+    await until('it answers', () => answers.at(-1)?.outcome?.kind === 'answer');
     assert.equal(answers.at(-1)?.member, 'apac-1');
   });
 
@@ -215,20 +223,23 @@ describe('while a request to a group is running', () => {
   function pollSlowGroup(t: TestContext, names: readonly string[], stretch = () => 1) {
     const requests: { readonly isEarly: boolean; readonly finish: () => void }[] = [];
     let ticks = 0;
-    const poller = linkedPoller(t, {
+    const poller = linkedPoller(
+      t,
+      {
+        onResult: () => {},
+        fetchReport: (group, _member, isEarly) =>
+          new Promise((resolve) => {
+            const finish = (): void =>
+              resolve({ kind: 'report', report, isWhole: !isEarly, sentMs: 0, arrivedMs: 0 });
+            if (group === 'apac') requests.push({ isEarly, finish });
+            else {
+              ticks++;
+              finish();
+            }
+          }),
+      },
       stretch,
-      onResult: () => {},
-      fetchReport: (group, _member, isEarly) =>
-        new Promise((resolve) => {
-          const finish = (): void =>
-            resolve({ kind: 'report', report, isWhole: !isEarly, sentMs: 0, arrivedMs: 0 });
-          if (group === 'apac') requests.push({ isEarly, finish });
-          else {
-            ticks++;
-            finish();
-          }
-        }),
-    });
+    );
     const groups = Object.entries({ apac: names, clock: ['clock'] }).map(([group, members]) => ({
       name: groupName(group),
       cachegroups: [],
@@ -283,7 +294,7 @@ describe('a member that lacks the route for reports', () => {
   it('is polled for its verdicts until it has been upgraded', async (t) => {
     const { clock, fetchReport, results, poller } = await pollOlder(t, false);
     await until('it has answered', () => results.length > 0);
-    assert.equal(results[0]?.outcome.kind, 'answer');
+    assert.equal(results[0]?.outcome?.kind, 'answer');
     fetchReport.mock.mockImplementation(async () => ({
       kind: 'report',
       report,
@@ -292,7 +303,7 @@ describe('a member that lacks the route for reports', () => {
       arrivedMs: 0,
     }));
     clock.nowMs += 15_000;
-    await until('it sends reports', () => results.at(-1)?.outcome.kind === 'report');
+    await until('it sends reports', () => results.at(-1)?.outcome?.kind === 'report');
     assert.equal(poller.isOlder(monitorName('apac-0')), false);
   });
 

@@ -5,6 +5,7 @@ import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../links/change-listener.ts';
 import type { Link, Links, Member } from '../links/links.ts';
+import type { Pace } from '../verdicts/pace.ts';
 import { PeerConnection, type PeerPollOptions } from './peer-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
 
@@ -16,9 +17,8 @@ export interface GroupResult {
   /** Wall-clock time, in ms since the epoch. */
   readonly endMs: number;
   readonly durationMs: number;
-  readonly outcome: FetchOutcome | ReportOutcome;
-  /** True if this request failed and the last request to every other member failed too. */
-  readonly isGroupUnreachable: boolean;
+  /** Null for a member of the own group that has no reports. */
+  readonly outcome: FetchOutcome | ReportOutcome | null;
 }
 
 export interface GroupPollerOptions {
@@ -28,8 +28,8 @@ export interface GroupPollerOptions {
   readonly verdictsPath: (member: MonitorName) => string;
   /** Shifts the schedule, so that two monitors poll a group at different times. */
   readonly seed: string;
-  /** Returns a factor for the pause between early polls. The default is 1. */
-  readonly stretch?: () => number;
+  readonly pace: () => Pace;
+  /** It has to give the roster the result. */
   readonly onResult: (result: GroupResult) => void;
   /** If given, a member is polled early after its notification of a change. */
   readonly listen?: Listen;
@@ -78,7 +78,7 @@ export class GroupPoller {
       polled.early.close();
       polled.stream?.listener?.close();
       for (const connection of polled.connections.values()) connection.close();
-      for (const { name } of polled.target.members) polled.target.rotation.abandoned(name);
+      for (const { name } of polled.target.members) polled.target.rotation.end(name);
     },
     onTick: (polled) => this.#tick(polled),
     scheduleOptions: () => ({ seed: this.#options.seed }),
@@ -105,7 +105,10 @@ export class GroupPoller {
     let active = 0;
     for (const { earlyMs } of this.#loop.states.values()) if (earlyMs > sinceMs) active++;
     const crowdedMs = Math.min((active - MANY_GROUPS.count) * MANY_GROUPS.delayMs, MANY_GROUPS.maxDelayMs);
-    return Math.max(crowdedMs, EARLY_REPORT_SPACING_MS * ((this.#options.stretch?.() ?? 1) - 1));
+    return Math.max(
+      crowdedMs,
+      this.#options.pace().longer(EARLY_REPORT_SPACING_MS) - EARLY_REPORT_SPACING_MS,
+    );
   }
 
   /** Makes the next poll of a member use a new connection. Call it after an answer that cannot be used. */
@@ -154,7 +157,7 @@ export class GroupPoller {
 
   /** If CPU is short, a second request to a group would only add to the work that delays the first. */
   #mustWait({ rotation }: Link): boolean {
-    return rotation.isBusy && (this.#options.stretch?.() ?? 1) > 1;
+    return rotation.isBusy && this.#options.pace().isShortOfCpu;
   }
 
   #tick(polled: PolledGroup): void {
@@ -172,14 +175,11 @@ export class GroupPoller {
     polled.stream = { member, listener: this.#options.listen?.(member.url, onChange) };
   }
 
-  /** Returns true if a member that has just responded should become the one that this monitor listens to. */
-  #shouldListenTo({ stream, target }: PolledGroup, member: Member): boolean {
-    // After an outage the listener may be waiting to reconnect, or on a dead connection.
-    if (stream === null || !target.rotation.isAnswering(stream.member.name)) return true;
-    return !this.#sendsReports(stream.member) && this.#sendsReports(member);
+  #isBetterToListenTo({ stream }: PolledGroup, member: Member): boolean {
+    return stream === null || (!this.#sendsReports(stream.member) && this.#sendsReports(member));
   }
 
-  #poll(polled: PolledGroup, memberName: string, isEarly: boolean): void {
+  #poll(polled: PolledGroup, memberName: MonitorName, isEarly: boolean): void {
     const { group, members, rotation } = polled.target;
     const member = members.find(({ name }) => name === memberName);
     if (member === undefined || polled.isClosed) return;
@@ -187,32 +187,28 @@ export class GroupPoller {
     const url = member.url + this.#options.verdictsPath(member.name);
     this.#fetch(polled, member, url, isEarly, (outcome) => {
       if (polled.isClosed) return;
-      const hasFailed = outcome?.kind === 'failure';
-      if (!hasFailed && this.#shouldListenTo(polled, member)) this.#listen(polled, member);
-      const substitute = hasFailed ? rotation.failed(memberName) : null;
-      if (!hasFailed) rotation.succeeded(memberName);
-      if (isEarly && polled.isTickDue && !hasFailed) this.#tick(polled);
-      if (outcome === null) return;
-      this.#options.onResult({
-        group,
-        url,
-        outcome,
-        member: member.name,
-        endMs: Date.now(),
-        durationMs: performance.now() - startMs,
-        isGroupUnreachable: !rotation.hasHealthyMember,
-      });
+      const isListening = rotation.isAnswering(polled.stream?.member.name ?? member.name);
+      rotation.end(member.name);
+      const times = { endMs: Date.now(), durationMs: performance.now() - startMs };
+      this.#options.onResult({ group, url, outcome, member: member.name, ...times });
+      // The result may have led to a new plan.
+      if (polled.isClosed) return;
+      const substitute = rotation.afterResult(member.name);
       if (substitute !== null) this.#poll(polled, substitute, isEarly);
+      if (!rotation.isAnswering(member.name)) return;
+      // After an outage the listener may be waiting to reconnect, or on a dead connection.
+      if (!isListening || this.#isBetterToListenTo(polled, member)) this.#listen(polled, member);
+      if (isEarly && polled.isTickDue) this.#tick(polled);
     });
   }
 
-  /** Fetches a member's report, or else its verdicts. The outcome is null for a member of the own group without reports. */
+  /** Fetches a member's report, or else its verdicts. */
   #fetch(
     polled: PolledGroup,
     member: Member,
     url: string,
     isEarly: boolean,
-    done: (outcome: GroupResult['outcome'] | null) => void,
+    done: (outcome: GroupResult['outcome']) => void,
   ): void {
     const { target, options, connections } = polled;
     const { fetchReport, userAgent, links } = this.#options;

@@ -56,7 +56,7 @@ export function planGroups(input: GroupPlanInput): GroupPlan {
   const { assignment, onlyCaches, warnings } = chooseAssignment(input, split);
   const sites = split && planSites(assignment.document, split, site.failoverMs);
   const { document } = sites ?? assignment;
-  const { healthIntervalMs, statIntervalMs, peerIntervalMs } = parameters;
+  const { peerIntervalMs } = parameters;
   return {
     assignment: { ...assignment, document },
     sites,
@@ -71,8 +71,6 @@ export function planGroups(input: GroupPlanInput): GroupPlan {
       // A developer's monitor never takes over other caches.
       groupFailoverMs: onlyCaches === null ? settings.groupFailoverMs : 0,
       peerIntervalMs,
-      // A cache is known after two polls, and the first may be one interval away.
-      startTimeoutMs: 4 * Math.max(healthIntervalMs, settings.statPolling ? statIntervalMs : 0),
       handoverTimeoutMs: settings.handoverTimeoutMs,
     },
     otherGroups: document.groups.filter(({ name }) => name !== document.group),

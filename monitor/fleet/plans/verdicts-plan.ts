@@ -1,10 +1,11 @@
-import type { CacheName } from '../../../common/ids.ts';
+import type { GroupMember } from '../../../common/assignment/document.ts';
+import { type CacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import { usesNetwork } from '../../../common/snapshot/cache-probes.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type CachePlan, missingFamily } from '../../pipeline/cache-plan.ts';
 import { type PollTarget, planTargets } from '../../poll/poll-targets.ts';
-import { membersOf } from '../ownership/responsibility.ts';
+import { membersOf, Responsibility } from '../ownership/responsibility.ts';
 import type { CachePolling } from '../verdicts/address.ts';
 import { NO_SITES } from '../verdicts/places.ts';
 import type { VerdictsConfig } from '../verdicts/verdicts-config.ts';
@@ -17,6 +18,8 @@ export interface VerdictsPlan {
 
 /** A few ONLINE caches suffice to show that the network works. */
 const MAX_ONLINE_CACHES = 50;
+
+const namesOf = (members: readonly GroupMember[]): readonly MonitorName[] => members.map(({ name }) => name);
 
 /** Returns what the state machine needs to know of a plan. */
 export function planVerdicts(
@@ -45,13 +48,16 @@ export function planVerdicts(
   });
   const isDeveloperMonitor = settings.developerCaches.length > 0;
   const staffed = otherGroups.filter(({ members }) => members.length > 0);
+  const cachegroups = new Set(health.monitoredCaches.map(({ server }) => server.cachegroup));
+  const responsibility = new Responsibility(document, monitorName(''), { liveMembers: new Set() });
   const config: VerdictsConfig = {
     cdn: document.cdn,
     group: document.group,
-    members: membersOf(document).length,
+    members: namesOf(membersOf(document)),
     groups: new Map(
-      staffed.map(({ name, members, cachegroups }) => [name, { members: members.length, cachegroups }]),
+      staffed.map(({ name, members, cachegroups }) => [name, { members: namesOf(members), cachegroups }]),
     ),
+    owners: new Map(Array.from(cachegroups, (one) => [one, responsibility.ownersOf(one)])),
     uplink: settings.uplink,
     sites: sites?.verdicts ?? NO_SITES,
     protocol: settings.healthProtocol,
@@ -65,6 +71,9 @@ export function planVerdicts(
     intervalMs: parameters.healthIntervalMs,
     peerIntervalMs: parameters.peerIntervalMs,
     longestTimeoutMs: targets.reduce((longest, { timeoutMs }) => Math.max(longest, timeoutMs), 0),
+    // A cache is known after two polls, and the first may be one interval away.
+    startTimeoutMs:
+      4 * Math.max(parameters.healthIntervalMs, settings.statPolling ? parameters.statIntervalMs : 0),
     hasStatPolls: settings.statPolling,
     hasCachesInService: health.monitoredCaches.some(({ status }) => status === 'REPORTED'),
     missingFamily: missingFamily(hostFamilies),

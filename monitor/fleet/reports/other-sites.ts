@@ -2,8 +2,8 @@ import { type GroupName, groupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { groupOfSite, siteOfGroup } from '../../../common/sites/site-names.ts';
 import type { Knowledge } from '../verdicts/knowledge.ts';
-import type { Observer } from '../verdicts/observation.ts';
 import { nameOutside, type SitesConfig } from '../verdicts/places.ts';
+import type { Observer } from '../verdicts/roster-rows.ts';
 import { siteNewsMs } from '../verdicts/timing.ts';
 import type { MonitorRow, Report, ReportRequest } from './report-format.ts';
 

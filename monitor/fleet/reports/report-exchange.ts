@@ -1,5 +1,4 @@
 import { type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
@@ -7,7 +6,8 @@ import { readStays } from '../../peers/minimum-state.ts';
 import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
-import { NEVER, type Observer } from '../verdicts/observation.ts';
+import { byName } from '../verdicts/messages.ts';
+import { type MonitorId, NEVER } from '../verdicts/roster-rows.ts';
 import { newsMs } from '../verdicts/timing.ts';
 import { NO_CONFIG } from '../verdicts/verdicts-config.ts';
 import { OwnVerdicts } from './member-verdicts.ts';
@@ -43,7 +43,7 @@ export class ReportExchange {
   readonly sites: OtherSites;
   readonly unreached: UnreachedGroups;
   readonly #options: ReportExchangeOptions;
-  readonly #clocks = new WeakMap<Observer, RemoteClock>();
+  readonly #clocks = new WeakMap<MonitorId, RemoteClock>();
   readonly #own: OwnVerdicts;
   #causes: ReportCauses | null = null;
 
@@ -66,7 +66,7 @@ export class ReportExchange {
     cursorOf = '',
   ): ReportRequest {
     const { verdicts } = this.#options;
-    verdicts.run({ kind: 'asking' });
+    verdicts.run({ kind: 'asking', group });
     const { self, caches, requests } = verdicts.known;
     const request = {
       ...wanted,
@@ -84,7 +84,7 @@ export class ReportExchange {
   /** Takes another monitor's request, and returns its report. Returns null until there is a config. */
   answer(received: ReportRequest, sender?: Sender): Report | null {
     const { verdicts, combined, snapshots } = this.#options;
-    const { self, contacts, uplink, network, config } = verdicts.known;
+    const { self, roster, uplink, network, config } = verdicts.known;
     if (config === NO_CONFIG) return null;
     const request = this.sites.requestIn(received, self);
     const { relay, checks: requests } = request;
@@ -94,8 +94,8 @@ export class ReportExchange {
     if (this.senders.isGenuine(request, sender)) verdicts.run({ kind: 'group-asked', group, timeMs: nowMs });
     const cursor = Math.max(request.cursor, nowMs - newsMs(config));
     const stays = combined.stays(wallMs);
-    const reached = request.site ? [] : relay.filter((one) => contacts.reaches(groupName(one)));
-    const askedBy = request.site ? [] : contacts.requestAges(group === self.group);
+    const reached = request.site ? [] : relay.filter((one) => roster.reaches(groupName(one)));
+    const askedBy = request.site ? [] : roster.requestAges(group === self.group);
     const isShared = !uplink.isBeyond(group);
     const own = this.#own.write(request);
     const groups = this.sites.groupsFor(request);
@@ -135,7 +135,7 @@ export class ReportExchange {
     const report = this.sites.receive(group, received, sentMs);
     for (const [asker, ageMs] of report.askedBy ?? [])
       verdicts.run({ kind: 'group-asked', group: groupName(asker), timeMs: sentMs - ageMs });
-    verdicts.run({ kind: 'responded', group, sentMs, arrivedMs });
+    verdicts.run({ kind: 'responded', group, sentMs, arrivedMs, uplink: report.uplink });
 
     const { nowMs, wallMs } = known;
     this.#causes?.readReport(report, group, wallMs - Math.round(nowMs - arrivedMs), arrivedMs - sentMs);
@@ -144,13 +144,14 @@ export class ReportExchange {
 
     const [senderGroup = group, name = ''] = report.monitors[0] ?? [];
     this.senders.reported(name, report.keyHash);
-    const sender = known.observers.register(groupName(senderGroup), name);
-    const clock = getOrCreate(this.#clocks, sender, () => new RemoteClock());
+    const sender = { group: groupName(senderGroup), name, sharesPaths: true };
+    const clock = this.#clocks.get(known.roster.find(sender) ?? sender) ?? new RemoteClock();
     const writtenMs = clock.date(report.cursor, sentMs, arrivedMs);
     const reader = new ReceivedReport(known, report, writtenMs);
     if (report.beyondAgeMs !== undefined)
       verdicts.run({ kind: 'uplink-worked', group, timeMs: writtenMs - report.beyondAgeMs });
     verdicts.run({ kind: 'monitors', news: reader.news });
+    this.#clocks.set(known.roster.find(sender) ?? sender, clock);
     this.unreached.read(reader.news, report.unreached);
 
     const { rows, summaries } = reader.read(snapshots?.namesOf(name, report.snapshotId) ?? null);
@@ -160,7 +161,7 @@ export class ReportExchange {
         states.adoptHoldsOf(caches.map((cache) => [cache.name, observation.verdict]));
     verdicts.run({
       kind: 'reported',
-      observations: rows.flatMap((row) => older.reader.readRow(row)),
+      observations: rows.flatMap((row) => older.reader.readRow(row)).map(byName),
       summaries,
     });
     return polled;

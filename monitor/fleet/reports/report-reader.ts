@@ -10,15 +10,9 @@ import type { ObservedCache } from '../verdicts/address.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Layout } from '../verdicts/layout.ts';
 import type { Observed, ObserverNews, Summarized } from '../verdicts/messages.ts';
-import {
-  cannotMeasure,
-  isAnswer,
-  isRoutine,
-  NEVER,
-  type Observation,
-  type Observer,
-} from '../verdicts/observation.ts';
-import { pathKey } from '../verdicts/observers.ts';
+import { cannotMeasure, isAnswer, isRoutine, type PlainObservation } from '../verdicts/observation.ts';
+import { pathKey } from '../verdicts/paths.ts';
+import { isSameMonitor, type MonitorId, NEVER } from '../verdicts/roster-rows.ts';
 import {
   lacksIn,
   type MonitorRow,
@@ -32,7 +26,7 @@ export interface GroupFinding {
   /** False while they have only unconfirmed failures, or cannot measure the last finding yet. */
   readonly isKnown: boolean;
   /** The latest poll of the member that sees the cache best. */
-  readonly best: Observation;
+  readonly best: PlainObservation;
 }
 
 /** @param timeMs the time of the report, on its sender's clock */
@@ -46,7 +40,7 @@ export function readVerdict(row: VerdictRow, timeMs: number): Verdict {
   });
 }
 
-function better(one: Observation, other = one): Observation {
+function better(one: PlainObservation, other = one): PlainObservation {
   const lead =
     one.observer === other.observer ? 0 : Number(one.verdict.isAvailable) - Number(other.verdict.isAvailable);
   return (lead || one.atMs - other.atMs) > 0 ? one : other;
@@ -69,7 +63,7 @@ function allFindings(
 }
 
 interface Reported {
-  readonly rows: readonly Observed[];
+  readonly rows: readonly Observed<ObservedCache>[];
   readonly summaries: readonly Summarized[];
 }
 
@@ -93,7 +87,7 @@ export class ReceivedReport {
   /** Returns the rows and the summaries that are about caches of this monitor's snapshot. */
   read(nameHere: NameHere | null): Reported {
     const { caches, self } = this.#known;
-    const rows: Observed[] = [];
+    const rows: Observed<ObservedCache>[] = [];
     const summaries: Summarized[] = [];
     for (const [name, family, some] of this.#report.caches) {
       const ownName = nameHere === null ? cacheName(name) : nameHere(cacheName(name));
@@ -114,8 +108,10 @@ export class ReceivedReport {
         });
     }
     return {
-      rows: rows.filter(({ observation, isLastState }) => isLastState || observation.observer !== self),
-      summaries: summaries.filter(({ observation }) => observation.observer !== self),
+      rows: rows.filter(
+        ({ observation, isLastState }) => isLastState || !isSameMonitor(observation.observer, self),
+      ),
+      summaries: summaries.filter(({ observation }) => !isSameMonitor(observation.observer, self)),
     };
   }
 
@@ -124,16 +120,18 @@ export class ReceivedReport {
    * needed. Call this before the rows change the last states.
    */
   polledIn({ rows, summaries }: Reported): () => ReadonlyMap<CacheName, GroupFinding> {
-    const { observers, caches } = this.#known;
+    const { roster, paths, caches } = this.#known;
     const { layout } = caches;
     const group = this.news[0]?.monitor.group;
-    const isTheirs = (one: Observation): boolean => one.isScheduled && one.observer.group === group;
+    const isTheirs = (one: PlainObservation): boolean => one.isScheduled && one.observer.group === group;
     const findings: (readonly [CacheName, GroupFinding])[] = [];
     for (const { caches: some, family, observation: one, isLastState } of rows) {
-      for (const { name, cachegroup } of !isLastState && isTheirs(one) ? some : []) {
+      const monitor = !isLastState && isTheirs(one) ? roster.find(one.observer) : undefined;
+      if (monitor === undefined) continue;
+      for (const { name, cachegroup } of some) {
         const isKnown = isAnswer(one)
           ? one.lacks === undefined || !cannotMeasure(one, caches.find(name, family)?.last ?? null)
-          : one.isConfirmed && observers.normallyReaches(one.observer, pathKey(family, cachegroup));
+          : one.isConfirmed && paths.normallyReaches(monitor, pathKey(family, cachegroup));
         findings.push([name, { isKnown, best: one }]);
       }
     }
@@ -148,7 +146,7 @@ export class ReceivedReport {
   #readMonitor(row: MonitorRow): ObserverNews {
     const [group, name, lacksPaths, isStarting, heard, responded, paths, takesOver, busy = null] = row;
     return {
-      monitor: this.#known.observers.register(groupName(group), name, !lacksPaths),
+      monitor: { group: groupName(group), name, sharesPaths: !lacksPaths },
       heardMs: this.#writtenMs - heard,
       respondedMs: this.#timeOf(responded) ?? NEVER,
       isStarting,
@@ -161,11 +159,11 @@ export class ReceivedReport {
     };
   }
 
-  #observed(caches: readonly ObservedCache[], family: Family, row: ObservationRow): Observed {
+  #observed(caches: readonly ObservedCache[], family: Family, row: ObservationRow): Observed<ObservedCache> {
     const [monitor, verdict, flags, age, since, lastPoll, sequence, errorsPerMille] = row;
     const { timeMs } = this.#report;
-    const observation: Observation = {
-      observer: this.news[monitor]?.monitor as Observer,
+    const observation: PlainObservation = {
+      observer: this.news[monitor]?.monitor as MonitorId,
       result: flags & FLAGS.FAILED ? 'failed' : flags & FLAGS.UNHEALTHY ? 'unhealthy' : 'healthy',
       verdict: this.#verdicts[verdict] as Verdict,
       isScheduled: !(flags & FLAGS.CHECK) || lacksIn(flags) !== undefined,
@@ -177,7 +175,6 @@ export class ReceivedReport {
       lastPollMs: lastPoll === null ? null : timeMs + lastPoll,
       errorShare: errorsPerMille === undefined ? undefined : Math.min(1, errorsPerMille / 1000),
       sequence: timeMs + sequence,
-      changedMs: NEVER,
     };
     return { caches, family, observation, isLastState: (flags & FLAGS.LAST_STATE) !== 0 };
   }

@@ -13,8 +13,9 @@ import { forReport, wantsEverything } from '../compat/older-verdicts.ts';
 import type { Address, ObservedCache } from '../verdicts/address.ts';
 import type { Knowledge } from '../verdicts/knowledge.ts';
 import { toRuns } from '../verdicts/layout.ts';
-import { isAnswer, isRoutine, NEVER, type Observation, type Observer } from '../verdicts/observation.ts';
-import { hasAnswerSince } from '../verdicts/observers.ts';
+import { isAnswer, isRoutine, type Observation } from '../verdicts/observation.ts';
+import { hasAnswerSince } from '../verdicts/paths.ts';
+import { NEVER, type Observer } from '../verdicts/roster-rows.ts';
 import { FORGET_MS, roundMs } from '../verdicts/timing.ts';
 import {
   type CacheRow,
@@ -60,13 +61,15 @@ export class ReportWriter {
   readonly #awaitedPaths = new Set<string>();
 
   constructor(known: Knowledge, request: ReportRequest) {
-    const { self, observers, caches } = known;
+    const { self, roster, caches } = known;
     this.#known = known;
     this.#request = request;
     this.#groups = new Set([self.group, ...request.relay]);
     const isSent = (one: Observer): boolean =>
       wantsEverything(request) || this.#groups.has(one.group) || this.#isAsking(one);
-    const others = observers.heardSince(known.nowMs - FORGET_MS).filter((one) => one !== self && isSent(one));
+    const others = roster.observers.filter(
+      (one) => one !== self && known.nowMs - one.heardMs <= FORGET_MS && isSent(one),
+    );
     this.#wanted = new Set([self, ...others]);
     this.#monitors = new Map([self, ...others].map((monitor, index) => [monitor, index]));
     this.#asked = new Set(request.checks.map(([cache]) => caches.get(cacheName(cache))));
@@ -224,8 +227,8 @@ export class ReportWriter {
 
   #monitorRows(): MonitorRow[] {
     const { isWhole, cursor, wantsAnswers, wantsPaths = wantsEverything(this.#request) } = this.#request;
-    const { self, observers } = this.#known;
-    for (const path of [...observers.changedPaths(cursor), ...(isWhole ? observers.failingPaths() : [])])
+    const { self, paths: known } = this.#known;
+    for (const path of [...known.changedPaths(cursor), ...(isWhole ? known.failingPaths() : [])])
       this.#paths.add(path);
     for (const path of wantsAnswers ? self.paths.keys() : this.#awaitedPaths)
       if (hasAnswerSince(self, path, cursor)) this.#paths.add(path);

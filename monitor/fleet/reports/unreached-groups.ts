@@ -1,7 +1,7 @@
 import { groupName } from '../../../common/ids.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { ObserverNews } from '../verdicts/messages.ts';
-import { NEVER, type Observer } from '../verdicts/observation.ts';
+import { NEVER, type Observer } from '../verdicts/roster-rows.ts';
 import { shownPathsMs } from '../verdicts/timing.ts';
 import type { MonitorRow, Report } from './report-format.ts';
 
@@ -28,16 +28,17 @@ export class UnreachedGroups {
   }
 
   write(rows: readonly MonitorRow[]): NonNullable<Report['unreached']> {
-    const { observers } = this.#known;
-    return rows.map(([group, name, isOlder]) =>
-      this.of(observers.register(groupName(group), name, !isOlder)),
-    );
+    return rows.map(([group, name, isOlder]) => {
+      const monitor = this.#known.roster.find({ group: groupName(group), name, sharesPaths: !isOlder });
+      return monitor === undefined ? null : this.of(monitor);
+    });
   }
 
   read(news: readonly ObserverNews[], unreached: Report['unreached']): void {
-    for (const [index, { monitor, heardMs }] of news.entries()) {
+    for (const [index, { monitor: id, heardMs }] of news.entries()) {
+      const monitor = this.#known.roster.find(id);
       const groups = unreached?.[index] ?? null;
-      if (groups !== null && heardMs > (this.#others.get(monitor)?.heardMs ?? NEVER))
+      if (monitor !== undefined && groups !== null && heardMs > (this.#others.get(monitor)?.heardMs ?? NEVER))
         this.#others.set(monitor, { groups, heardMs });
     }
   }

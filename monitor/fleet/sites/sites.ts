@@ -83,7 +83,7 @@ export class Sites {
   #statusOf({ name: group, members }: AssignedGroup): OtherSite {
     const { groups, news } = this.#options;
     const urls = members.map(({ name }) => name);
-    const known = { name: siteOfGroup(group), urls, silent: this.#options.takeovers.silentSites.has(group) };
+    const known = { name: siteOfGroup(group), urls, silent: this.#options.takeovers.silent.has(group) };
     const { isAvailable = false, lastMs = null } = groups.states.get(group) ?? {};
     if (isAvailable)
       return {

@@ -3,6 +3,7 @@ import type { Servers } from '../../../common/snapshot/cache-identity.ts';
 import type { CacheServer, Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
+import type { Pace } from '../verdicts/pace.ts';
 import type { CacheChanges } from './followed-caches.ts';
 
 /** Routers read the CrConfig once a minute, and take a cache down whose name CrStates lacks. */
@@ -16,8 +17,7 @@ export interface MovesOptions {
   readonly pollSoon: (cache: CacheName, family: Family) => void;
   /** Returns true if other monitors should get more time to follow. */
   readonly awaitsOthers: (waitedMs: number) => boolean;
-  /** As in `EventLoopStalls`. */
-  readonly stretch: () => number;
+  readonly pace: () => Pace;
   readonly onEnd: () => void;
 }
 
@@ -81,7 +81,7 @@ export class Moves {
   }
 
   tick(nowMs: number, wallMs: number): void {
-    const { states, pollSoon, awaitsOthers, stretch, onEnd } = this.#options;
+    const { states, pollSoon, awaitsOthers, pace, onEnd } = this.#options;
     if (this.#newNames.size > 0 && nowMs - this.#renamedMs > FORMER_NAMES_MS) this.#newNames = new Map();
     if (this.#wait === null) return;
     for (const [name, move] of this.#moving) {
@@ -92,7 +92,7 @@ export class Moves {
     }
     if (nowMs - this.#renamedMs < NEW_NAMES_MS) return;
     const waitedMs = nowMs - this.#wait.sinceMs;
-    if (waitedMs < this.#wait.limitMs * stretch() && (this.hasUnproven || awaitsOthers(waitedMs))) return;
+    if (waitedMs < pace().longer(this.#wait.limitMs) && (this.hasUnproven || awaitsOthers(waitedMs))) return;
     for (const name of this.#moving.keys()) states.dropUnproven(name, wallMs);
     this.#moving.clear();
     this.#wait = null;

@@ -31,7 +31,7 @@ const FOLLOW_MS = 5000;
 
 const MAX_REMEMBERED_NEWS = 1000;
 
-export interface SnapshotSyncOptions extends Pick<MovesOptions, 'states' | 'pollSoon' | 'stretch'> {
+export interface SnapshotSyncOptions extends Pick<MovesOptions, 'states' | 'pollSoon' | 'pace'> {
   /** As `monitor` in `SnapshotState`. */
   readonly self: string;
   readonly isDistributed: boolean;
@@ -224,7 +224,7 @@ export class SnapshotSync implements OtherSnapshots {
 
   #pauseMs({ state, outcome, provenId = this.id }: Contact): number {
     if (outcome === 'unknown') return PAUSES_MS.calm;
-    if (clock.now() < this.#hurriesUntilMs) return PAUSES_MS.news * this.#options.stretch();
+    if (clock.now() < this.#hurriesUntilMs) return this.#options.pace().longer(PAUSES_MS.news);
     const differs = this.#isAhead(state) || this.#movedSince(provenId) !== null || this.#files?.hasOthers;
     return outcome === 'failed' || differs || this.trial.id !== undefined
       ? PAUSES_MS.differing

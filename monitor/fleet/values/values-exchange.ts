@@ -10,7 +10,8 @@ import type { PollResults } from '../../health/local-polls.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import type { Link, Links } from '../links/links.ts';
 import { MissingRouteError } from '../links/monitor-client.ts';
-import { NEVER } from '../verdicts/observation.ts';
+import type { Pace } from '../verdicts/pace.ts';
+import { NEVER } from '../verdicts/roster-rows.ts';
 import {
   type CacheValues,
   isAnswered,
@@ -36,8 +37,7 @@ export interface ValuesExchangeOptions {
   /** Returns true if any monitor gets answers from a cache. This news is faster than the values. */
   readonly isAnswering: (cache: CacheName) => boolean;
   readonly log: Pick<Log, 'warning'>;
-  /** Returns `EventLoopStalls.stretch`. The default is 1. */
-  readonly stretch?: () => number;
+  readonly pace: () => Pace;
   /** The monotonic clock. */
   readonly now: () => number;
 }
@@ -285,7 +285,7 @@ export class ValuesExchange {
     const intervalMs = usualMs / (link.kind === 'member' ? MEMBER_SPEEDUP : 1);
     // Monitors that start together have no values yet, so the first rounds are closer.
     const pauseMs = Math.min(intervalMs, (startedMs - (this.#startedMs ?? nowMs)) / 2);
-    return startedMs + Math.max(this.#shortestIntervalMs, pauseMs) * (this.#options.stretch?.() ?? 1);
+    return startedMs + this.#options.pace().longer(Math.max(this.#shortestIntervalMs, pauseMs));
   }
 
   async #poll(polled: Polled, nowMs: number): Promise<void> {

@@ -1,9 +1,7 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
-import { movedFamilies } from '../../../common/snapshot/cache-identity.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { levelOver } from '../../health/overload.ts';
 import { type AddressPhase, phaseAfter } from './address-phase.ts';
 import {
@@ -12,11 +10,11 @@ import {
   isAnswer,
   isNewer,
   isRoutine,
-  NEVER,
   type Observation,
-  type Observer,
+  type PlainObservation,
 } from './observation.ts';
-import { isFailingOn, pathKey } from './observers.ts';
+import { isFailingOn, pathKey } from './paths.ts';
+import { NEVER, type Observer } from './roster-rows.ts';
 import type { Decision } from './rule.ts';
 import { HOP_MS, MAX_DELAY_MS, REQUEST_MS, roundMs, type VerdictRules } from './timing.ts';
 
@@ -26,11 +24,14 @@ export interface CachePolling {
   readonly families: readonly Family[];
 }
 
+/** A copy of what `CacheStates` holds of a cache. */
+export type LocalState = Pick<CacheState, 'monitored' | 'phase' | 'verdict' | 'decided' | 'hold'>;
+
 /** A cache that some monitor has to poll. */
 export interface ObservedCache extends CachePolling {
   readonly name: CacheName;
   readonly cachegroup: CachegroupName;
-  readonly state: CacheState;
+  state: LocalState;
   readonly addresses: readonly Address[];
   /** Its number in the `Layout`. */
   index: number;
@@ -46,7 +47,7 @@ export interface Block {
   readonly caches: readonly ObservedCache[];
   readonly first: ObservedCache;
   /** Returns true if a routine poll only repeats one that all its caches have. */
-  isRenewedBy(family: Family, next: Observation): boolean;
+  isRenewedBy(family: Family, next: PlainObservation): boolean;
   /** Adds the verdict to `verdicts`: only for the first cache if just its times have changed. */
   publish(verdict: ReceivedVerdict, verdicts: Map<CacheName, ReceivedVerdict>): void;
   /** Gives each cache its own record again. */
@@ -68,7 +69,10 @@ interface Evidence {
   reviewMs: number;
 }
 
-/** One cache over one IP family, with all that is known about it. Only its own methods change it. */
+/**
+ * All that is known about one address and port of a cache, in one cachegroup. If any of the three changes, a new object
+ * replaces it, so that no old poll counts for the new place. Only its own methods change it.
+ */
 export type Address = Readonly<TrackedAddress>;
 
 export const newAddress = (cache: ObservedCache, family: Family, nowMs: number): Address =>
@@ -78,7 +82,7 @@ class TrackedAddress {
   cache: ObservedCache;
   readonly family: Family;
   /** The key of its cachegroup in `Observer.paths`. */
-  path: string;
+  readonly path: string;
 
   phase: AddressPhase = 'settled';
   /** In `disputed` and `suspect`, the start and the end of the wait for other monitors' polls. */
@@ -104,9 +108,7 @@ class TrackedAddress {
   #answeredGroups: readonly GroupName[] = [];
   /** The first answer to another monitor during each poller's failures. */
   #refutedMs: Map<Observer, number> | null = null;
-  /** No observation up to this time may become the last state. */
-  #endedMs = NEVER;
-  #monitored: MonitoredCache;
+  #endedMs: number | null = null;
   #evidence: Evidence = {
     observations: NONE,
     answeredMs: NEVER,
@@ -121,7 +123,6 @@ class TrackedAddress {
     this.family = family;
     this.expectedMs = nowMs;
     this.path = pathKey(family, cache.cachegroup);
-    this.#monitored = cache.state.monitored;
   }
 
   get observations(): readonly Observation[] {
@@ -170,21 +171,10 @@ class TrackedAddress {
     this.#evidence = { ...this.#evidence };
   }
 
-  /** True if the cache's new config has another address or port, of which this object knows nothing. */
-  get hasMoved(): boolean {
-    return movedFamilies(this.#monitored.server, this.cache.state.monitored.server).includes(this.family);
-  }
-
-  /** Applies a new config of the cache. */
+  /** Applies a new config of the cache, in which this address, its port and its cachegroup are the same. */
   follow(cache: ObservedCache, nowMs: number): void {
-    const { monitored } = cache.state;
-    if (cache.cachegroup !== this.cache.cachegroup) {
-      this.path = pathKey(this.family, cache.cachegroup);
-      this.endLastState(nowMs);
-    }
-    if (monitored.status !== this.#monitored.status) this.expectedMs = nowMs;
+    if (cache.state.monitored.status !== this.cache.state.monitored.status) this.expectedMs = nowMs;
     this.cache = cache;
-    this.#monitored = monitored;
     this.#evidence.reviewMs = NEVER;
   }
 
@@ -238,20 +228,26 @@ class TrackedAddress {
       this.#answeredGroups = this.#answeredGroups.filter((one) => groups.has(one));
   }
 
-  /** Makes an observation the last state, unless that has ended since. */
   keepLastState(one: Observation): void {
-    this.#evidence.last = one.atMs > this.#endedMs ? one : null;
+    this.#evidence.last = one;
   }
 
-  /** Ends the last state, because the cache is in another cachegroup or has failed while it was out of service. */
-  endLastState(timeMs: number): void {
-    this.#endedMs = Math.max(this.#endedMs, timeMs);
-    if (this.last !== null) this.keepLastState(this.last);
+  /** Ends the state that routers get. Nothing that was known by this time can bring it back. */
+  endState(timeMs: number): void {
+    this.#endedMs = Math.max(this.#endedMs ?? NEVER, timeMs);
+    this.#evidence.observations = this.observations.filter((one) => !this.#isEndedAnswer(one));
+    if ((this.last?.atMs ?? NEVER) <= timeMs) this.#evidence.last = null;
+  }
+
+  /** True while routers get a state that has ended, because there is no new one yet. */
+  get hasEnded(): boolean {
+    return this.#endedMs !== null && this.last === null;
   }
 
   /** Takes another monitor's last state if it is newer than this one's, or has measured more. */
   offerLastState(offered: Observation): void {
     const { last } = this;
+    if (this.#isEndedAnswer(offered)) return;
     if (
       last === null ||
       offered.atMs > last.atMs + MAX_DELAY_MS ||
@@ -333,9 +329,7 @@ class TrackedAddress {
   /** True if no monitor can confirm what routers get. A last state that has ended is served until there is a new one. */
   get isUnknown(): boolean {
     const { row, by } = this.decision;
-    return (
-      row === 'unknown' || (row === 'no-state' && by === null && this.#endedMs > NEVER && this.needsDeputies)
-    );
+    return row === 'unknown' || (row === 'no-state' && by === null && this.hasEnded && this.needsDeputies);
   }
 
   isOverdue(nowMs: number): boolean {
@@ -350,6 +344,7 @@ class TrackedAddress {
   add(next: Observation, own: GroupName, nowMs: number): boolean {
     const index = this.observations.findIndex(({ observer }) => observer === next.observer);
     const known = this.observations[index];
+    if (this.#isEndedAnswer(next)) return false;
     if (known === undefined ? this.#isOutdated(next) : !isNewer(next, known)) return false;
     // Repeated failures of a cache that is down must not crowd out the news of others.
     const isChange =
@@ -368,6 +363,10 @@ class TrackedAddress {
     if (isChange) this.changedMs = nowMs;
     if (isChange && (known !== undefined || !isRoutine(next) || this.doubtMs !== null)) this.eventMs = nowMs;
     return isChange;
+  }
+
+  #isEndedAnswer(one: Observation): boolean {
+    return isAnswer(one) && one.atMs <= (this.#endedMs ?? NEVER);
   }
 
   /** A monitor that returns from a pause still reports the answers from before the cache went down. */

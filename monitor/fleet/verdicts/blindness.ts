@@ -5,9 +5,10 @@ import type { ObservedCache } from './address.ts';
 import { CatchUp } from './catch-up.ts';
 import { isInService } from './live-cachegroups.ts';
 import type { Effect } from './messages.ts';
-import { isAnswer, NEVER } from './observation.ts';
+import { isAnswer } from './observation.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { Records } from './records.ts';
+import { NEVER } from './roster-rows.ts';
 import { REQUEST_MS } from './timing.ts';
 import type { Uplink } from './uplink.ts';
 
@@ -66,8 +67,8 @@ export class Blindness {
 
   /** Returns true if this monitor hears no other group, or none beyond its uplink, and they are probably running. */
   #isIsolated(): boolean {
-    const { uplink, network, silence } = this.#known;
-    const heard = new Set<GroupName>(silence.heard().map(({ group }) => group));
+    const { uplink, network, roster } = this.#known;
+    const heard = new Set<GroupName>(roster.heard().map(({ group }) => group));
     const isUnheard = (group: GroupName): boolean => !heard.has(group);
     const { expected } = uplink;
     const beyond = expected.filter((group) => uplink.isBeyond(group));
@@ -76,10 +77,10 @@ export class Blindness {
 
   /** Returns true if this monitor hears at most half of those that share its uplink, so the fault may be its own. */
   #lacksMajority(): boolean {
-    const { uplink, silence, config } = this.#known;
+    const { uplink, roster, config } = this.#known;
     const sharing = [...config.groups].filter(([group]) => !uplink.isBeyond(group));
-    const monitors = sharing.reduce((sum, [, { members }]) => sum + members, config.members);
-    return 2 * silence.heard().filter(({ group }) => !uplink.isBeyond(group)).length <= monitors;
+    const monitors = sharing.reduce((sum, [, { members }]) => sum + members.length, config.members.length);
+    return 2 * roster.heard().filter(({ group }) => !uplink.isBeyond(group)).length <= monitors;
   }
 }
 

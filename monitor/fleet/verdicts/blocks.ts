@@ -3,7 +3,8 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { ReceivedVerdict, SharedTimes } from '../../health/cache-inputs.ts';
 import type { Address, Block, ObservedCache } from './address.ts';
-import { differs, type Observation } from './observation.ts';
+import { differs, type PlainObservation } from './observation.ts';
+import { isSameMonitor } from './roster-rows.ts';
 
 class CalmBlock implements Block {
   readonly caches: readonly ObservedCache[];
@@ -21,9 +22,9 @@ class CalmBlock implements Block {
     }
   }
 
-  isRenewedBy(family: Address['family'], next: Observation): boolean {
+  isRenewedBy(family: Address['family'], next: PlainObservation): boolean {
     const address = this.first.addresses.find((one) => one.family === family);
-    const known = address?.observations.find(({ observer }) => observer === next.observer);
+    const known = address?.observations.find(({ observer }) => isSameMonitor(observer, next.observer));
     return known !== undefined && known.pollsBoth === next.pollsBoth && !differs(next, known);
   }
 

@@ -3,31 +3,21 @@
 import { type CacheReach, reachKey } from '../../../common/assignment/reach.ts';
 import type { CachegroupName } from '../../../common/ids.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
-import type { MonitoredCache } from '../../health/monitored-cache.ts';
-import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import type { CacheStates } from '../../health/cache-states.ts';
 import { statusText } from '../../health/status-text.ts';
-import { violation } from '../../health/thresholds.ts';
 import type { Address } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
-import { isAnswer, type Observer } from './observation.ts';
+import { isAnswer } from './observation.ts';
+import type { Observer } from './roster-rows.ts';
 
 /** Keeps the Lease small. */
 const MAX_LISTED = 100;
 
-/** Returns true if a poll shows that the path to the cache is good enough. */
-export const showsReach = (
-  { computedThresholds }: MonitoredCache,
-  { outcome, durationMs, pathMs = 0, serviceTimeMs }: ParsedPoll,
-): boolean =>
-  outcome.kind === 'sample' &&
-  computedThresholds.every((one) => {
-    const timeMs =
-      one.stat === 'queryTime' ? durationMs - pathMs : one.stat === 'serviceTime' ? serviceTimeMs : undefined;
-    return timeMs === undefined || violation(one, timeMs) === null;
-  });
-
 /** One answer is enough for a cache, so that flapping caches do not delay a rollout. */
-export function cacheReach({ caches, self }: Pick<Knowledge, 'caches' | 'self'>): CacheReach {
+export function cacheReach(
+  { caches, self }: Pick<Knowledge, 'caches' | 'self'>,
+  states: Pick<CacheStates, 'get'>,
+): CacheReach {
   const counts = { answering: 0, unanswered: 0, missed: 0 };
   const missedBy = new Set<Observer>();
   const [reached, missed] = [new Set<CachegroupName>(), new Set<CachegroupName>()];
@@ -35,10 +25,10 @@ export function cacheReach({ caches, self }: Pick<Knowledge, 'caches' | 'self'>)
   const { records } = caches.layout;
   const isBlind = !records.some(({ addresses }) => addresses.some((one) => one.observations.some(isAnswer)));
   // The caches that this monitor polls are in no block.
-  for (const { state, addresses, families, cachegroup } of records) {
+  for (const { name, state, addresses, families, cachegroup } of records) {
     if (!isPolledLocally(state) || state.phase === 'unpollable' || state.monitored.status !== 'REPORTED')
       continue;
-    if (state.polls.health.isAnswering) counts.answering++;
+    if (states.get(name)?.polls.health.isAnswering) counts.answering++;
     const hasAnswered = addresses.some((one) => caches.reached.has(one));
     if (hasAnswered) reached.add(cachegroup);
     // A cache that has not answered at all is missed even if others reach it over a family that is not polled here.

@@ -1,30 +1,30 @@
 import { described } from '../../health/findings.ts';
 import { DOWN } from '../../health/verdict.ts';
 import type { Address } from './address.ts';
-import { isAnswer, isServing, NEVER, type Observation } from './observation.ts';
+import { isAnswer, isServing, type Observation } from './observation.ts';
 import type { ObservedCaches } from './observed-caches.ts';
-import { isFailingOn, type Observers } from './observers.ts';
+import { isFailingOn, type Paths } from './paths.ts';
+import { NEVER } from './roster-rows.ts';
 
 /** This many caches stand for their cachegroup. */
 const SAMPLE_CACHES = 3;
 
 /** Decides a cachegroup as a whole once a few of its caches have gone down, and none has answered any monitor since. */
 export class DeadCachegroups {
-  readonly #observers: Observers;
+  readonly #paths: Paths;
   /** The failure of each cache that has gone down since its cachegroup last answered. Keyed by path. */
   readonly #deaths = new Map<string, Map<Address, Observation>>();
   #changes = new Set<string>();
 
-  constructor(observers: Observers) {
-    this.#observers = observers;
+  constructor(paths: Paths) {
+    this.#paths = paths;
   }
 
   /** Forgets the cachegroups that have lost one of these caches, or have left the CDN. */
   keepOnly(caches: ObservedCaches): void {
-    const isCurrent = (one: Address, path: string): boolean =>
-      one.path === path && caches.find(one.cache.name, one.family) === one;
+    const isCurrent = (one: Address): boolean => caches.find(one.cache.name, one.family) === one;
     for (const [path, deaths] of this.#deaths)
-      if (![...deaths.keys()].every((one) => isCurrent(one, path))) this.#deaths.delete(path);
+      if (![...deaths.keys()].every(isCurrent)) this.#deaths.delete(path);
   }
 
   /** Notes that a failure has taken a healthy cache down. */
@@ -72,6 +72,6 @@ export class DeadCachegroups {
   }
 
   #isUnrefuted({ observer, sinceMs, atMs }: Observation, path: string): boolean {
-    return isFailingOn(observer, path) && this.#observers.lastAnswerMs(path) < (sinceMs ?? atMs);
+    return isFailingOn(observer, path) && this.#paths.lastAnswerMs(path) < (sinceMs ?? atMs);
   }
 }

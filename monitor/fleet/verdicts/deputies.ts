@@ -7,10 +7,11 @@ import { getOrCreate } from '../../../common/maps.ts';
 import { stableHash } from '../../../common/strings.ts';
 import type { Address } from './address.ts';
 import { hasPoller } from './families.ts';
-import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
-import { hasAnswerSince, isFailingOn } from './observers.ts';
+import { isAnswer, type Observation } from './observation.ts';
+import { hasAnswerSince, isFailingOn } from './paths.ts';
 import { placeOf } from './places.ts';
 import type { Records } from './records.ts';
+import { NEVER, type Observer } from './roster-rows.ts';
 import { JITTER_MS, networkToleranceMs } from './timing.ts';
 
 /** The number of monitors that poll one cache, whatever the size of the fleet. */
@@ -74,16 +75,16 @@ export class Deputies {
   #rank(address: Address): readonly Observer[] {
     const { cache, path } = address;
     const known = this.#known;
-    const { observers, silence, config } = known;
+    const { paths, roster, config } = known;
     const silentMs = this.firstSilenceMs(address) ?? Number.POSITIVE_INFINITY;
-    const monitors = silence.heard().filter(({ sharesPaths }) => sharesPaths);
+    const monitors = roster.heard().filter(({ sharesPaths }) => sharesPaths);
     const ranked = monitors.map((monitor) => {
       const place = placeOf(monitor, config.sites);
       const { probeMs = 0 } = monitor.paths.get(path) ?? {};
       return {
         monitor,
         place,
-        reach: hasAnswerSince(monitor, path, silentMs) ? 0 : observers.normallyReaches(monitor, path) ? 1 : 2,
+        reach: hasAnswerSince(monitor, path, silentMs) ? 0 : paths.normallyReaches(monitor, path) ? 1 : 2,
         distance: Math.floor(probeMs / JITTER_MS),
         hash: stableHash(`${cache.cachegroup} ${place.area} ${place.name}`),
         turn: 0,

@@ -1,8 +1,9 @@
 /** A poll is evidence only for its own IP family. A family that no monitor measures follows the other one. */
 
 import type { Address } from './address.ts';
-import { isAnswer, NEVER, type Observation } from './observation.ts';
+import { isAnswer, type Observation } from './observation.ts';
 import type { AddressVerdict } from './published-verdict.ts';
+import { NEVER } from './roster-rows.ts';
 
 export const FAMILIES = ['ipv4', 'ipv6'] as const;
 

@@ -1,83 +1,101 @@
-import { type GroupName, groupName } from '../../../common/ids.ts';
-import { keepOnly } from '../../../common/maps.ts';
+import { type CacheName, type GroupName, groupName, type MonitorName } from '../../../common/ids.ts';
 import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { Address, ObservedCache } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import { isInService } from './live-cachegroups.ts';
 import type { Input, Observed, ObserverNews, Summarized } from './messages.ts';
-import { NEVER, type Observer } from './observation.ts';
+import type { OwnObservation } from './own-polls.ts';
 import type { Reviews } from './reviews.ts';
-import { JITTER_MS, lateReportsMs, newsMs } from './timing.ts';
+import { type MemberOutcome, NEVER, type Observer } from './roster-rows.ts';
 
 /** Adds the news of monitors to what this one knows, and decides when others should hear of it. */
 export class FleetNews {
   readonly #known: Knowledge;
   readonly #reviews: Reviews;
-  /** The time until which another monitor relies on this one for news of each third group. */
-  readonly #relayedUntilMs = new Map<GroupName, number>();
-  /** The latest news of each monitor, and the end of the last gap in its news. */
-  readonly #arrivals = new WeakMap<Observer, Record<'heardMs' | 'arrivedMs' | 'returnedMs', number>>();
 
   constructor(known: Knowledge, reviews: Reviews) {
     this.#known = known;
     this.#reviews = reviews;
   }
 
-  /** Forgets the groups that have left. */
-  configure(): void {
-    keepOnly(this.#relayedUntilMs, this.#known.config.groups);
-  }
-
   recordRequest(group: GroupName, relay: readonly string[], wanted: readonly OpinionRequest[]): void {
-    const { requests, config, effects, nowMs } = this.#known;
-    for (const one of relay.map(groupName))
-      if (config.groups.has(one)) this.#relayedUntilMs.set(one, nowMs + newsMs(config));
+    const { roster, requests, effects } = this.#known;
+    for (const one of relay) roster.noteRelayed(groupName(one));
     if (requests.receive(group, wanted)) effects.push({ kind: 'ask', groups: new Set([group]) });
   }
 
-  mergeMonitor({ monitor, heardMs, respondedMs, isStarting, busyMs, takesOver, paths }: ObserverNews): void {
-    const { self, observers, network } = this.#known;
-    if (monitor !== self && heardMs > monitor.heardMs) {
-      monitor.respondedMs = Math.max(monitor.respondedMs, respondedMs);
-      Object.assign(monitor, { heardMs, isStarting, busyMs });
-    }
-    if (isStarting) observers.noteStarting(monitor.group, heardMs);
-    if (monitor !== self && takesOver !== null) monitor.takesOver = takesOver;
-    for (const [key, path] of paths) observers.mergePath(monitor, key, path);
-    network.cachesReached(monitor.respondedMs);
-    if (monitor.group !== self.group) this.#recordArrival(monitor);
+  /** A monitor that is cut off finds all members dead, and must not take their shares. */
+  recordMemberPoll(member: MonitorName, outcome: MemberOutcome): void {
+    const { roster, network, effects } = this.#known;
+    if (network.isCutOff || !roster.notePoll(member, outcome)) return;
+    const change = roster.member(member).isLive
+      ? 'is back: it polls its share of the caches again'
+      : 'is down: the other members take over its caches';
+    effects.push(
+      { kind: 'log', level: 'info', text: `member ${member} of this group ${change}` },
+      { kind: 'redistribute' },
+    );
   }
 
-  /** Stores observations, and reviews their caches. */
+  mergeMonitor(news: ObserverNews): void {
+    const { self, roster, paths, network } = this.#known;
+    const monitor = roster.register(news.monitor);
+    if (monitor !== self) {
+      roster.hear(monitor, news);
+      monitor.takesOver = news.takesOver ?? monitor.takesOver;
+    }
+    for (const [key, path] of news.paths) paths.mergePath(monitor, key, path);
+    const { group, respondedMs, returnedMs } = monitor;
+    network.cachesReached(respondedMs);
+    // A cache's response from a time without news says nothing about this monitor's network.
+    if (group !== self.group && respondedMs >= returnedMs - roster.roundTripMs)
+      network.cacheRespondedElsewhere(respondedMs);
+  }
+
+  /** Stores this monitor's observations, and reviews their caches. */
+  mergeOwn(observations: readonly OwnObservation[]): void {
+    const { self, effects, nowMs } = this.#known;
+    const changes = observations.filter(({ address, observation }) => {
+      address.cache.block?.end();
+      return address.add(observation, self.group, nowMs);
+    });
+    this.#reviews.review(new Set(observations.map(({ address }) => address.cache)));
+    if (changes.length > 0) effects.push({ kind: 'notify' });
+  }
+
+  /** Stores other monitors' observations, and reviews their caches. */
   merge(news: Extract<Input, { kind: 'reported' | 'observed' }>): void {
-    const { self, caches, effects, nowMs } = this.#known;
+    const { self, roster, caches, effects, nowMs } = this.#known;
     const isFirstHand = news.kind === 'observed';
-    const due = new Set(isFirstHand ? news.caches : undefined);
+    const due = new Set(isFirstHand ? this.#cachesNamed(news.caches) : undefined);
     if (isFirstHand) this.#recordOlderAnswer(news.observations);
     let isNews = false;
     const store = (
-      cache: ObservedCache,
-      { family, observation, isLastState }: Omit<Observed, 'caches'>,
+      some: readonly ObservedCache[],
+      { family, isLastState, ...row }: Omit<Observed, 'caches'>,
     ): void => {
-      const address = caches.ensureAddress(cache, family, nowMs);
-      const { observations: before, last } = address;
-      if (isLastState) address.offerLastState(observation);
-      else if (address.add(observation, self.group, nowMs))
-        isNews ||= isFirstHand || this.#reportsOn(observation.observer);
-      if (observation.isVerdict || address.observations !== before || address.last !== last) due.add(cache);
+      const observer = roster.register(row.observation.observer);
+      const observation = { ...row.observation, observer, changedMs: NEVER };
+      for (const cache of some) {
+        const address = caches.ensureAddress(cache, family, nowMs);
+        const { observations: before, last } = address;
+        if (isLastState) address.offerLastState(observation);
+        else if (address.add(observation, self.group, nowMs))
+          isNews ||= isFirstHand || this.#reportsOn(observer);
+        if (observation.isVerdict || address.observations !== before || address.last !== last) due.add(cache);
+      }
     };
     for (const observed of news.observations) {
-      for (const cache of observed.caches) {
-        cache.block?.end();
-        store(cache, observed);
-      }
+      const some = this.#cachesNamed(observed.caches);
+      for (const { block } of some) block?.end();
+      store(some, observed);
     }
     // All blocks that have to end do so first. Otherwise only the first cache of one would be due for a review.
-    const summaries = isFirstHand ? [] : (news.summaries ?? []);
+    const summaries = isFirstHand ? [] : news.summaries;
     const recordsOf = ({ runs, family, observation }: Summarized): readonly ObservedCache[] =>
       caches.layout.recordsIn(runs, (block) => block.isRenewedBy(family, observation));
     for (const summary of summaries) recordsOf(summary);
-    for (const summary of summaries) for (const cache of recordsOf(summary)) store(cache, summary);
+    for (const summary of summaries) store(recordsOf(summary), summary);
     this.#reviews.review(due);
     if (isNews) effects.push({ kind: 'notify' });
   }
@@ -100,32 +118,24 @@ export class FleetNews {
       isInService(cache) && uplink.distanceOf(cache.cachegroup) === null;
     const answer = observations.find(
       ({ caches, observation: { isVerdict, result, observer } }) =>
-        isVerdict && result === 'healthy' && observer.group !== self.group && caches.some(isHidden),
+        isVerdict &&
+        result === 'healthy' &&
+        observer.group !== self.group &&
+        this.#cachesNamed(caches).some(isHidden),
     )?.observation;
     if (answer === undefined || network.respondedMs === NEVER) return;
     network.cachesReached(answer.atMs);
     network.cacheRespondedElsewhere(answer.atMs);
   }
 
-  #recordArrival(monitor: Observer): void {
-    const { network, contacts, config, nowMs } = this.#known;
-    const { heardMs, respondedMs } = monitor;
-    let last = this.#arrivals.get(monitor) ?? { heardMs: NEVER, arrivedMs: NEVER, returnedMs: NEVER };
-    // The same news seems a little younger or older over another route.
-    if (heardMs > last.heardMs + JITTER_MS) {
-      // Through a relay, news normally arrives with every second report.
-      const hadGap = nowMs - last.arrivedMs > lateReportsMs(config, 2);
-      last = { heardMs, arrivedMs: nowMs, returnedMs: hadGap ? nowMs : last.returnedMs };
-      this.#arrivals.set(monitor, last);
-    }
-    // A cache's response from a time without news says nothing about this monitor's network.
-    if (respondedMs >= last.returnedMs - contacts.roundTripMs) network.cacheRespondedElsewhere(respondedMs);
+  #cachesNamed(names: readonly CacheName[]): readonly ObservedCache[] {
+    return names.flatMap((name) => this.#known.caches.get(name) ?? []);
   }
 
   /** Another site may ask this monitor for the news of any group here. */
   #reportsOn({ group }: Observer): boolean {
-    const { config, nowMs } = this.#known;
+    const { roster, config, nowMs } = this.#known;
     const isLocal = group === config.group || config.sites.localGroups.includes(group);
-    return isLocal || nowMs < (this.#relayedUntilMs.get(group) ?? NEVER);
+    return isLocal || nowMs < roster.group(group).relayedUntilMs;
   }
 }

@@ -1,6 +1,5 @@
 import { Blindness } from './blindness.ts';
 import { Deputies } from './deputies.ts';
-import { GroupContacts } from './group-contacts.ts';
 import type { Effect, Input } from './messages.ts';
 import { OpinionRequests } from './opinion-requests.ts';
 import { OwnNetwork } from './own-network.ts';
@@ -9,7 +8,6 @@ import { Uplink } from './uplink.ts';
 
 /** The state that all parts of the state machine share: the records, and what follows from them. */
 export class Knowledge extends Records {
-  readonly contacts: GroupContacts = new GroupContacts(this);
   readonly uplink: Uplink = new Uplink(this);
   readonly network: OwnNetwork = new OwnNetwork(this);
   readonly blindness: Blindness = new Blindness(this);

@@ -17,13 +17,13 @@ export const isInService = ({ state }: ObservedCache): boolean => state.monitore
 const isLive = ({ decision: { by } }: Address): boolean => by === null || isAnswer(by);
 
 /** Visits every cache. The cachegroup with the latest answer comes first. */
-export function liveCachegroups({ observers, caches, silence }: Records): readonly LiveCachegroup[] {
-  const heard = silence.heard();
+export function liveCachegroups({ paths: known, caches, roster }: Records): readonly LiveCachegroup[] {
+  const heard = roster.heard();
   const live = [...caches.byCachegroup].flatMap(([name, members]) => {
     const addresses = members.filter(isInService).flatMap((cache) => cache.addresses.filter(isLive));
     const paths = [...new Set(addresses.map(({ path }) => path))];
-    if (!paths.some((path) => heard.some((monitor) => observers.hasReached(monitor, path)))) return [];
-    let answeredMs = Math.max(...paths.map((path) => observers.lastAnswerMs(path)));
+    if (!paths.some((path) => heard.some((monitor) => known.hasReached(monitor, path)))) return [];
+    let answeredMs = Math.max(...paths.map((path) => known.lastAnswerMs(path)));
     const failedMs: number[] = [];
     for (const { observations, decision } of addresses) {
       for (const one of observations) {

@@ -1,106 +1,132 @@
-/** All that goes into the state machine, and all that comes out. */
+/** All that goes into the state machine, and all that comes out. Both are plain data. */
 
-import type { CacheName, GroupName } from '../../../common/ids.ts';
+import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
-import type { Address, CachePolling, ObservedCache } from './address.ts';
-import type { Observation, Observer, Path } from './observation.ts';
-import type { ProbeTarget, VerdictsConfig } from './verdicts-config.ts';
+import type { LocalState } from './address.ts';
+import type { PlainObservation } from './observation.ts';
+import type { CachesPlan } from './observed-caches.ts';
+import type { MemberOutcome, MonitorId, MonitorNews, Path, ReportedUplink } from './roster-rows.ts';
+import type { VerdictsConfig } from './verdicts-config.ts';
+
+/** The circumstances of a step. */
+export interface Moment {
+  /** The monotonic clock and the wall clock. */
+  readonly nowMs: number;
+  readonly wallMs: number;
+  /** As in `EventLoopStalls`. */
+  readonly stretch: number;
+}
 
 export type Input = Readonly<
   /** There is a new plan, which `CacheStates` has applied already. */
-  | { kind: 'config'; config: VerdictsConfig; polling: ReadonlyMap<CacheName, CachePolling> }
-  /** `TICK_MS` has passed. */
-  | { kind: 'tick' }
-  /** These three are the calls of `PollReview`. */
-  | { kind: 'retried'; cache: CacheName; family: Family }
-  | { kind: 'polled'; poll: ParsedPoll; response: Response }
+  | ({ kind: 'config'; config: VerdictsConfig; isStarting: boolean } & CachesPlan)
+  /** These states have changed in `CacheStates`. `isStarting` is true until each own cache has had enough polls. */
+  | { kind: 'local'; states: readonly LocalState[]; isStarting: boolean }
+  /** `TICK_MS` has passed. The news of other groups takes `newsDelayMs` longer than usual. */
+  | { kind: 'tick'; newsDelayMs: number }
+  /** A poll has had no response for half its timeout. `retried` follows once the effects have been carried out. */
+  | { kind: 'retrying' | 'retried'; poll: RunningPoll }
+  /** These two are calls of `PollReview`. */
+  | { kind: 'polled'; poll: ScheduledPoll }
   | { kind: 'measured'; cache: CacheName }
-  /** These three follow the effects `send-probe` and `send-opinion`. A poll is null if it says nothing. */
+  /** These two follow the effects `send-probe` and `send-opinion`. A poll is null if it says nothing. */
   | { kind: 'probed'; probe: SentProbe; poll: ExtraPollResult | null }
-  | { kind: 'opinion-retried'; address: Address }
-  | { kind: 'opinion-polled'; address: Address; poll: ExtraPollResult | null }
-  /** This monitor is about to ask for a report. */
-  | { kind: 'asking' }
+  | { kind: 'opinion-polled'; opinion: number; poll: ExtraPollResult | null }
+  /** This monitor is about to ask a group for a report. */
+  | { kind: 'asking'; group: GroupName }
+  /** A request for a member's report has ended. */
+  | { kind: 'request-ended'; member: MonitorName; isUsable: boolean }
+  /** The verdicts of a member without reports show its mode. */
+  | { kind: 'mode'; member: MonitorName; isInLegacyMode: boolean }
+  /** A poll for the verdicts of a member of this group has ended. */
+  | { kind: 'member-polled'; member: MonitorName; outcome: MemberOutcome }
   /** Any client asks for a report in the name of a group. */
   | { kind: 'asked'; group: GroupName; relay: readonly string[]; requests: readonly OpinionRequest[] }
   /** Such a request was really from that group. It may have gone to another monitor of this group or site. */
   | { kind: 'group-asked'; group: GroupName; timeMs: number }
-  /** The least round trip to a group so far, and what it says of its uplink. It precedes `responded`. */
-  | { kind: 'located'; group: GroupName; distanceMs: number; uplink: ReportedUplink | null }
-  /** A member of a group has responded. Its first byte arrived at `arrivedMs`. */
-  | { kind: 'responded'; group: GroupName; sentMs: number; arrivedMs: number }
+  /** A group has taken this long to respond to any request. */
+  | { kind: 'timed'; group: GroupName; durationMs: number }
+  | ({ kind: 'responded' } & GroupResponse)
   /** Something beyond its uplink has answered a monitor of this group. */
   | { kind: 'uplink-worked'; group: GroupName; timeMs: number }
   /** A member of a group has no report, because it has no snapshot or no assignment yet. */
   | { kind: 'starting'; group: GroupName }
   /** These monitors were running at this time, and have said nothing more about themselves. */
-  | { kind: 'heard'; monitors: readonly Observer[]; timeMs: number }
+  | { kind: 'heard'; monitors: readonly MonitorId[]; timeMs: number }
   /** What a report says about monitors, and then about caches. */
   | { kind: 'monitors'; news: readonly ObserverNews[] }
-  | { kind: 'reported'; observations: readonly Observed[]; summaries?: readonly Summarized[] }
+  | { kind: 'reported'; observations: readonly Observed[]; summaries: readonly Summarized[] }
   /** Observations that other monitors learn from this one. The rule runs on `caches` even without any. */
-  | { kind: 'observed'; observations: readonly Observed[]; caches: readonly ObservedCache[] }
-  /** The second half of a retry, and that of a tick. */
-  | { kind: 'overdue'; address: Address }
-  | { kind: 'review' }
+  | { kind: 'observed'; observations: readonly Observed[]; caches: readonly CacheName[] }
 >;
 
 export type Effect = Readonly<
   /** Gives these verdicts to `CacheStates`, so that minimums see them together. */
   | { kind: 'publish'; verdicts: ReadonlyMap<CacheName, ReceivedVerdict> }
   /** Sends the next scheduled poll of a cache early. */
-  | { kind: 'poll-soon'; address: Address }
+  | { kind: 'poll-soon'; cache: CacheName; family: Family }
   | { kind: 'send-probe'; probe: SentProbe }
   /** Polls a cache as a deputy. One request will do for a cache that is known to be dead. */
-  | { kind: 'send-opinion'; address: Address; isKnownDead: boolean }
+  | { kind: 'send-opinion'; poll: Required<RunningPoll>; isKnownDead: boolean }
   /** Asks these groups, or all, for their changes: now, or as soon as the last such request allows. */
   | { kind: 'ask'; groups?: ReadonlySet<GroupName> }
   /** Tells other monitors to ask this one early. */
   | { kind: 'notify' }
+  /** A member of this group has died or come back, so the shares change. */
+  | { kind: 'redistribute' }
   /** Tells the person on call about a change that no verdict shows. */
   | { kind: 'log'; level: 'warning' | 'info'; text: string }
-  /** A message to the state machine itself. It arrives once the earlier effects have been carried out. */
-  | { kind: 'step'; input: Input }
 >;
 
 /** An observation that applies to each of these caches. */
-export interface Observed {
-  readonly caches: readonly ObservedCache[];
+export interface Observed<Cache = CacheName> {
+  readonly caches: readonly Cache[];
   readonly family: Family;
-  readonly observation: Observation;
+  readonly observation: PlainObservation;
   /** True if it is the one behind a state that no monitor can confirm now. */
   readonly isLastState?: boolean;
 }
+
+export const byName = (observed: Observed<{ readonly name: CacheName }>): Observed => ({
+  ...observed,
+  caches: observed.caches.map(({ name }) => name),
+});
 
 /** A routine poll that applies to each cache in these runs of the `Layout`. */
 export interface Summarized extends Pick<Observed, 'family' | 'observation'> {
   readonly runs: readonly number[];
 }
 
-export interface ObserverNews
-  extends Readonly<Pick<Observer, 'heardMs' | 'respondedMs' | 'isStarting' | 'busyMs'>> {
-  readonly monitor: Observer;
+export interface ObserverNews extends Readonly<MonitorNews> {
+  readonly monitor: MonitorId;
   /** Null if a relay may have left it out. */
   readonly takesOver: boolean | null;
   readonly paths: readonly (readonly [key: string, path: Path])[];
 }
 
-/** What a group reports of its uplink. */
-export interface ReportedUplink {
-  /** The value of its key `uplink`. */
-  readonly name?: string | undefined;
-  /** The groups that share it. */
-  readonly sharedWith?: readonly string[] | undefined;
+/** A member of a group has responded. Its first byte arrived at `arrivedMs`. */
+export interface GroupResponse {
+  readonly group: GroupName;
+  readonly sentMs: number;
+  readonly arrivedMs: number;
+  /** Absent if the response does not say. */
+  readonly uplink?: ReportedUplink | undefined;
 }
 
-export interface SentProbe {
-  readonly cache: ProbeTarget;
+export interface RunningPoll {
+  readonly cache: CacheName;
   readonly family: Family;
+  /** The number of a second opinion. Absent for a scheduled poll. */
+  readonly opinion?: number;
+}
+
+export interface SentProbe extends RunningPoll {
+  readonly cachegroup: CachegroupName;
   readonly sentMs: number;
   /** True if its path was failing at that time. */
   readonly wasFailing: boolean;
@@ -112,6 +138,18 @@ export interface PollEnd extends Pick<ParsedPoll, 'handshakeMs'> {
   readonly durationMs: number;
   /** As `atMs` in `Observation`. */
   readonly endMs: number;
+}
+
+/** What a poll says about its cache. */
+export type Finding = Pick<PlainObservation, 'result' | 'verdict' | 'lastPollMs' | 'errorShare' | 'lacks'>;
+
+/** A poll that `CacheStates` has recorded. */
+export interface ScheduledPoll extends PollEnd, Pick<ParsedPoll, 'cache' | 'family' | 'poller'> {
+  readonly isUsable: boolean;
+  /** True if it shows that the path to the cache is good enough. */
+  readonly showsReach: boolean;
+  /** Null if other polls outweigh it. */
+  readonly finding: Finding | null;
 }
 
 export interface ExtraPollResult extends PollEnd {

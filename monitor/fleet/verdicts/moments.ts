@@ -1,4 +1,4 @@
-import { NEVER } from './observation.ts';
+import { NEVER } from './roster-rows.ts';
 
 /** The recent moments at which something worked. */
 export class Moments {

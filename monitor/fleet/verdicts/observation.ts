@@ -1,46 +1,15 @@
 /** What monitors tell each other. All times are on this monitor's monotonic clock, unless stated otherwise. */
 
-import type { GroupName } from '../../../common/ids.ts';
 import type { Measurement } from '../../health/cause.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { isUnmeasured } from '../../health/overload.ts';
 import { sameVerdict, type Verdict } from '../../health/verdict.ts';
+import type { MonitorId, Observer } from './roster-rows.ts';
 import { MAX_DELAY_MS } from './timing.ts';
 
-/** A monitor, as this one knows it. */
-export interface Observer {
-  readonly group: GroupName;
-  /** Empty for a group that answers as a whole. */
-  readonly name: string;
-  /** False if `paths` stays empty. It then becomes neither a deputy nor a stand-in. */
-  readonly sharesPaths: boolean;
-  /** The time of its latest news, received directly or through another monitor. */
-  heardMs: number;
-  /** The start of its latest poll that got any response from a cache. */
-  respondedMs: number;
-  /** True while it has not polled all its caches yet. */
-  isStarting: boolean;
-  /** True if it takes over the cachegroups for which it is chosen. False with `group_failover_ms` 0. */
-  takesOver: boolean;
-  /** The last time at which it was short of CPU, or had second opinions that could not start yet. */
-  busyMs: number;
-  /** Keyed by `pathKey`. */
-  readonly paths: Map<string, Path>;
-}
-
-/** How a monitor reaches one cachegroup over one IP family. */
-export interface Path {
-  /** The time of the last usable answer from any of its caches, or minus infinity. */
-  readonly answeredMs: number;
-  /** The start of the failures since that answer, or null if there were none. */
-  readonly failingMs: number | null;
-  /** The duration of the last probe, which includes connecting. */
-  readonly probeMs: number;
-}
-
 /** One monitor's latest poll of one cache over one IP family. */
-export interface Observation {
-  readonly observer: Observer;
+export interface PlainObservation {
+  readonly observer: MonitorId;
   /** `unhealthy`: the cache answered and breaks a rule. `failed`: there was no usable answer. */
   readonly result: 'healthy' | 'unhealthy' | 'failed';
   /** The verdict from this poll, as if the cache were REPORTED. The status text of a failure is only the error. */
@@ -69,26 +38,29 @@ export interface Observation {
   readonly errorShare?: number | undefined;
   /** Orders the observations of one observer, which may arrive over several routes. */
   readonly sequence: number;
+}
+
+/** The same, once the state machine has stored it. */
+export interface Observation extends PlainObservation {
+  readonly observer: Observer;
   /** The time at which this monitor learned that the result had changed. */
   changedMs: number;
 }
 
-export const NEVER = Number.NEGATIVE_INFINITY;
-
-export const isAnswer = ({ result }: Observation): boolean => result !== 'failed';
+export const isAnswer = ({ result }: PlainObservation): boolean => result !== 'failed';
 
 /** Returns true for a failed poll whose service URL has passed. */
-export const isServing = ({ result, verdict }: Observation): boolean =>
+export const isServing = ({ result, verdict }: PlainObservation): boolean =>
   result === 'failed' && isUnmeasured(verdict.cause);
 
 /** Returns true for an answer whose only fault is its `queryTime` or `serviceTime`, which may be that of the path. */
-export const isSlow = ({ result, verdict }: Observation): boolean =>
+export const isSlow = ({ result, verdict }: PlainObservation): boolean =>
   result === 'unhealthy' && findingsOf(verdict.cause).isOnlySlow === true;
 
 /** Returns true if a healthy answer cannot tell whether an earlier finding still holds. */
 export function cannotMeasure(
-  { result, isScheduled, lacks }: Observation,
-  finding: Observation | null,
+  { result, isScheduled, lacks }: PlainObservation,
+  finding: PlainObservation | null,
 ): boolean {
   if (result !== 'healthy' || finding?.result !== 'unhealthy') return false;
   const { needs } = findingsOf(finding.verdict.cause);
@@ -96,16 +68,16 @@ export function cannotMeasure(
 }
 
 /** After a restart a monitor's sequence may be lower, so a much newer observation wins anyway. */
-export const isNewer = (next: Observation, known: Observation): boolean =>
+export const isNewer = (next: PlainObservation, known: PlainObservation): boolean =>
   next.isUndated
     ? next.atMs > known.atMs
     : next.sequence > known.sequence || next.atMs > known.atMs + MAX_DELAY_MS;
 
 /** Returns true for a scheduled poll with nothing to report. */
-export const isRoutine = ({ result, isScheduled, sinceMs, lacks }: Observation): boolean =>
+export const isRoutine = ({ result, isScheduled, sinceMs, lacks }: PlainObservation): boolean =>
   result === 'healthy' && lacks === undefined && isScheduled && sinceMs === null;
 
-export const differs = (a: Observation, b: Observation): boolean =>
+export const differs = (a: PlainObservation, b: PlainObservation): boolean =>
   a.result !== b.result ||
   isServing(a) !== isServing(b) ||
   isSlow(a) !== isSlow(b) ||
@@ -117,4 +89,4 @@ export const differs = (a: Observation, b: Observation): boolean =>
     a.verdict !== b.verdict &&
     !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
 
-const hasLatePoll = ({ sinceMs, atMs }: Observation): boolean => sinceMs !== null && sinceMs > atMs;
+const hasLatePoll = ({ sinceMs, atMs }: PlainObservation): boolean => sinceMs !== null && sinceMs > atMs;

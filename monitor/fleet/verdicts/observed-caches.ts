@@ -1,11 +1,26 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
+import { movedFamilies } from '../../../common/snapshot/cache-identity.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
-import { type Address, type CachePolling, newAddress, type ObservedCache } from './address.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
+import {
+  type Address,
+  type CachePolling,
+  type LocalState,
+  newAddress,
+  type ObservedCache,
+} from './address.ts';
 import { FAMILIES, hasPoller } from './families.ts';
 import { Layout } from './layout.ts';
-import { cannotMeasure, isAnswer, NEVER, type Observation } from './observation.ts';
+import { cannotMeasure, isAnswer, type Observation } from './observation.ts';
+import { NEVER } from './roster-rows.ts';
+
+export interface CachesPlan {
+  readonly states: readonly LocalState[];
+  readonly polling: ReadonlyMap<CacheName, CachePolling>;
+  /** The new name of each renamed cache, keyed by its old one. */
+  readonly newNames: ReadonlyMap<CacheName, CacheName>;
+}
 
 /** Holds the observations of all caches. */
 export class ObservedCaches {
@@ -16,14 +31,17 @@ export class ObservedCaches {
   readonly unpollable: ObservedCache[] = [];
   /** The addresses on which a scheduled poll of this process has had an answer in time. */
   readonly reached = new WeakSet<Address>();
+  /** The caches that this monitor has stopped polling since the last tick. */
+  readonly handedOver = new Set<CacheName>();
   layout = new Layout([]);
   #caches = new Map<CacheName, ObservedCache>();
   #byCachegroup = new Map<CachegroupName, ObservedCache[]>();
 
   /** Follows the caches of `CacheStates`. An address that remains keeps its observations. */
-  apply(states: readonly CacheState[], polling: ReadonlyMap<CacheName, CachePolling>, nowMs: number): void {
+  apply({ states, polling, newNames }: CachesPlan, nowMs: number): void {
     for (const { block } of this.layout.records) block?.end();
-    const before = new Map(Array.from(this.all, (cache) => [cache.state, cache]));
+    const before = this.#caches;
+    const renamed = new Map(Array.from(newNames, ([old, name]) => [name, before.get(old)]));
     this.#caches = new Map();
     this.#byCachegroup = new Map();
     this.unpollable.length = 0;
@@ -32,7 +50,9 @@ export class ObservedCaches {
       if (state.phase === 'online') continue;
       const { name, hasIpv4 } = state.monitored;
       const unpollable = { timeoutMs: 0, families: [hasIpv4 ? 'ipv4' : 'ipv6'] } as const;
-      const cache = this.#follow(state, polling.get(name) ?? unpollable, before.get(state), nowMs);
+      const known = before.get(name) ?? renamed.get(name);
+      const cache = this.#follow(state, polling.get(name) ?? unpollable, known, nowMs);
+      this.#noteHandover(known?.state ?? state, state);
       if (!polling.has(name)) this.unpollable.push(cache);
       this.#caches.set(cache.name, cache);
       this.notable.add(cache);
@@ -42,6 +62,15 @@ export class ObservedCaches {
     for (const address of this.doubts)
       if (this.#caches.get(address.cache.name)?.addresses.includes(address) !== true)
         this.doubts.delete(address);
+  }
+
+  update(states: readonly LocalState[]): void {
+    for (const state of states) {
+      const cache = this.get(state.monitored.name);
+      if (cache === undefined) continue;
+      this.#noteHandover(cache.state, state);
+      cache.state = state;
+    }
   }
 
   get(name: CacheName): ObservedCache | undefined {
@@ -146,8 +175,12 @@ export class ObservedCaches {
       if (address.isWaiting(fromMs)) address.moveDeadline(address.deadlineMs + byMs);
   }
 
+  #noteHandover(before: LocalState, next: LocalState): void {
+    if (isPolledLocally(before) && !isPolledLocally(next)) this.handedOver.add(next.monitored.name);
+  }
+
   #follow(
-    state: CacheState,
+    state: LocalState,
     polling: CachePolling,
     known: ObservedCache | undefined,
     nowMs: number,
@@ -165,12 +198,17 @@ export class ObservedCaches {
       index: 0,
       block: null,
     };
+    const moved = known === undefined ? [] : movedFamilies(known.state.monitored.server, server);
+    const hasLeft = known !== undefined && known.cachegroup !== server.cachegroup;
     for (const family of FAMILIES) {
-      const kept = known?.addresses.find((one) => one.family === family && !one.hasMoved);
+      const hasMoved = hasLeft || moved.includes(family);
+      const kept = hasMoved ? undefined : known?.addresses.find((one) => one.family === family);
       const hasFamily = family === 'ipv4' ? state.monitored.hasIpv4 : state.monitored.hasIpv6;
       if (!polling.families.includes(family) && (kept === undefined || !hasFamily)) continue;
       const address = kept ?? newAddress(cache, family, nowMs);
       address.follow(cache, nowMs);
+      // Reports leave out the polls of an old address or port, but not those from an old cachegroup.
+      if (hasMoved) address.endState(hasLeft ? nowMs : NEVER);
       addresses.push(address);
     }
     return cache;

@@ -2,16 +2,14 @@ import { cacheName, type GroupName } from '../../../common/ids.ts';
 import { MAX_OPINION_REQUESTS, type OpinionRequest } from '../../api/observations-route.ts';
 import type { Address } from './address.ts';
 import { type Deputies, silentSinceMs } from './deputies.ts';
-import type { GroupContacts } from './group-contacts.ts';
-import { NEVER } from './observation.ts';
 import { interleaved, type WantedOpinion } from './opinion-queue.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { Records } from './records.ts';
+import { NEVER } from './roster-rows.ts';
 import { HOP_MS, REQUEST_MS, TICK_MS, twoReportsMs } from './timing.ts';
 
 type Known = Records & {
   readonly network: OwnNetwork;
-  readonly contacts: GroupContacts;
   readonly deputies: Deputies;
 };
 
@@ -48,9 +46,9 @@ export class OpinionRequests {
 
   /** Stores the requests of a monitor of `group`. Returns true if one of them is news. */
   receive(group: GroupName, requests: readonly OpinionRequest[]): boolean {
-    const { caches, network, contacts, config, nowMs } = this.#known;
+    const { caches, network, roster, config, nowMs } = this.#known;
     // Its early report gets one hop to arrive. The wait for the next tick is a part of that.
-    const delayMs = network.hearsNoGroup ? 0 : HOP_MS - TICK_MS + contacts.roundTripTo(group);
+    const delayMs = network.hearsNoGroup ? 0 : HOP_MS - TICK_MS + roster.roundTripTo(group);
     let isNews = false;
     for (const [name, family, ageMs, lifetimeMs] of requests) {
       const address = caches.find(cacheName(name), family);
@@ -80,11 +78,11 @@ export class OpinionRequests {
 
   /** Returns the requests for a group and for those that it relays: this monitor's own, and those that it passes on. */
   toSend(to: GroupName, relay: readonly string[]): OpinionRequest[] {
-    const { caches, deputies, contacts, config, stretch, nowMs } = this.#known;
+    const { caches, deputies, roster, config, pace, nowMs } = this.#known;
     const lifetimeMs = twoReportsMs(config);
     // A group that may not get reports needs to be told of all failures, even lasting ones.
-    const isDeaf = contacts.isDeaf(to, stretch);
-    const toldMs = contacts.lastAnsweredMs(to);
+    const isDeaf = roster.isDeaf(to, pace);
+    const toldMs = roster.group(to).answeredMs;
     const requests = new Map<Address, OpinionRequest>();
     const [urgent, lasting]: [Address[], Address[]] = [[], []];
     const add = (address: Address, sinceMs: number, forMs: number, isUrgent: boolean): void => {

@@ -7,18 +7,18 @@ import { reachedCache } from '../../pipeline/poll-review.ts';
 import { PathTime } from '../../poll/path-time.ts';
 import { CatchUp } from './catch-up.ts';
 import { FAMILIES } from './families.ts';
-import { type GroupContacts, provenMs } from './group-contacts.ts';
 import { type LiveCachegroup, liveCachegroups } from './live-cachegroups.ts';
-import type { PollEnd } from './messages.ts';
+import type { GroupResponse, PollEnd } from './messages.ts';
 import { Moments } from './moments.ts';
-import { NEVER } from './observation.ts';
-import { pathKey } from './observers.ts';
+import { pathKey } from './paths.ts';
 import type { Records } from './records.ts';
-import { maxSilenceMs, REQUEST_MS, twoReportsMs } from './timing.ts';
+import { provenMs } from './roster.ts';
+import { NEVER } from './roster-rows.ts';
+import { maxSilenceMs, REQUEST_MS } from './timing.ts';
 import type { Uplink } from './uplink.ts';
 import type { VerdictsConfig } from './verdicts-config.ts';
 
-type Known = Records & { readonly uplink: Uplink; readonly contacts: GroupContacts };
+type Known = Records & { readonly uplink: Uplink };
 
 /** Where distances do not show it, fewer than one in this many cachegroups are taken to be behind the uplink. */
 const ONE_IN = 3;
@@ -126,10 +126,9 @@ export class OwnNetwork {
     if (wasCutOff && this.#silenceReason(nowMs) === null) this.catchUp.restart(this.#known);
   }
 
-  /** Records a response of another group, whose first byte arrived at `arrivedMs`. */
-  groupResponded(group: GroupName, sentMs: number, arrivedMs: number): void {
-    const { contacts, uplink } = this.#known;
-    const workedMs = contacts.responded(group, sentMs, arrivedMs);
+  groupResponded({ group, sentMs, arrivedMs, uplink: reported }: GroupResponse): void {
+    const { roster, uplink } = this.#known;
+    const workedMs = roster.noteResponse(group, sentMs, arrivedMs, reported);
     if (workedMs === null) return;
     this.#anyGroup.add(workedMs);
     if (uplink.isBeyond(group)) this.#beyondUplink.add(workedMs);
@@ -187,8 +186,7 @@ export class OwnNetwork {
 
   /** True if no other group has responded lately, so that only caches can show that the network works. */
   get hearsNoGroup(): boolean {
-    const { uplink, config, nowMs } = this.#known;
-    return uplink.expected.length > 0 && nowMs - this.#anyGroup.latestMs > twoReportsMs(config);
+    return this.#known.uplink.expected.length > 0 && this.#known.roster.hearsNoGroup;
   }
 
   /**
@@ -196,7 +194,8 @@ export class OwnNetwork {
    * one of them still sends requests. A single place that is silent in both directions has probably died.
    */
   suggestsCutOff(silent: readonly GroupName[], faults = this.#known.uplink.count(silent)): boolean {
-    return faults > 1 || silent.some((group) => !this.#known.contacts.isDeaf(group));
+    const { roster, usualPace } = this.#known;
+    return faults > 1 || silent.some((group) => !roster.isDeaf(group, usualPace));
   }
 
   /** Returns why this monitor must not serve verdicts now, or null if it may. */
@@ -207,6 +206,10 @@ export class OwnNetwork {
         ? 'caches answer again, but this monitor has not yet asked all of them and all groups'
         : null)
     );
+  }
+
+  get isCutOff(): boolean {
+    return this.cutOffReason(this.#known.nowMs) !== null;
   }
 
   /** True if this monitor should poll some cache now, so that it does not count as cut off. */
@@ -222,15 +225,15 @@ export class OwnNetwork {
    * @param missedMs the time from which the failing cachegroup should have answered
    */
   #sample(hasGroupResponded: boolean, missedMs = NEVER): readonly LiveCachegroup[] | null {
-    const { uplink, observers, surroundings, self } = this.#known;
+    const { uplink, paths, self } = this.#known;
     const isOwnedBy = (groups: readonly GroupName[], { name }: LiveCachegroup): boolean =>
-      surroundings.ownersOf(name).some((owner) => groups.includes(owner));
+      this.#known.ownersOf(name).some((owner) => groups.includes(owner));
     // A cachegroup of unknown distance may be far if it is silent too, or answered this monitor before its restart.
     const isFar = ({ name, answeredMs, silentMs }: LiveCachegroup): boolean =>
       uplink.isFar(name) ??
       (silentMs !== null ||
         answeredMs < missedMs ||
-        FAMILIES.some((family) => observers.hasReached(self, pathKey(family, name))));
+        FAMILIES.some((family) => paths.hasReached(self, pathKey(family, name))));
     const beyond = uplink.expected.filter((group) => uplink.isBeyond(group));
     const here = this.#liveCachegroups().filter((one) => !isOwnedBy(beyond, one));
     const near = here.filter((one) => !isFar(one));
@@ -256,9 +259,9 @@ export class OwnNetwork {
   }
 
   #addCachegroup(cachegroup: CachegroupName): Cachegroup {
-    const { surroundings, contacts } = this.#known;
+    const known = this.#known;
     const toOwnerMs = (): number =>
-      Math.max(0, ...surroundings.ownersOf(cachegroup).map((owner) => contacts.roundTripTo(owner)));
+      Math.max(0, ...known.ownersOf(cachegroup).map((owner) => known.roster.roundTripTo(owner)));
     return getOrCreate(this.#cachegroups, cachegroup, () => ({
       pathTime: new PathTime(toOwnerMs),
       fastestPolls: new RecentMinimum(),

@@ -1,22 +1,25 @@
 import type { CacheName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import { isProtected } from '../../health/damping.ts';
-import type { ParsedPoll } from '../../health/parsed-poll.ts';
-import { lacksResponse, type Response } from '../../pipeline/poll-review.ts';
+import { FAILED, PASSED } from '../../health/overload.ts';
+import { FROM_AFAR, Streak } from '../../health/streak.ts';
+import { lacksResponse } from '../../pipeline/poll-review.ts';
 import type { Address } from './address.ts';
-import { showsReach } from './cache-reach.ts';
 import type { Knowledge } from './knowledge.ts';
-import type { PollEnd } from './messages.ts';
-import { isAnswer, NEVER, type Observation } from './observation.ts';
+import type { Finding, PollEnd, ScheduledPoll } from './messages.ts';
+import { isAnswer, type Observation } from './observation.ts';
 import type { OpinionQueue } from './opinion-queue.ts';
-import { scheduledResult } from './poll-results.ts';
 import type { Probes } from './probes.ts';
+import { NEVER } from './roster-rows.ts';
 import { JITTER_MS, maxSilenceMs, networkToleranceMs, refutingMs, roundMs } from './timing.ts';
 
 /** A finished poll by this monitor, scheduled or as a deputy. */
-type OwnPoll = PollEnd &
-  Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs' | 'errorShare' | 'lacks'>;
+type OwnPoll = PollEnd & Finding & Pick<Observation, 'isScheduled'>;
+
+export interface OwnObservation {
+  readonly address: Address;
+  readonly observation: Observation;
+}
 
 type Draft = Omit<Observation, 'observer' | 'sequence' | 'changedMs'>;
 
@@ -24,9 +27,7 @@ type Draft = Omit<Observation, 'observer' | 'sequence' | 'changedMs'>;
 interface Failures {
   /** The time at which the first one was overdue. */
   readonly sinceMs: number;
-  /** The number of failed polls that are needed. One from far away may only have lost its packets. */
-  readonly needed: number;
-  count: number;
+  readonly polls: Streak;
   /** The start of the latest retry. */
   retriedMs: number;
   /** The start of the last request of the latest failed poll. */
@@ -56,8 +57,8 @@ export class OwnPolls {
   readonly #unconfirmed = new Map<Address, number>();
   /** The answers of caches that have had too few polls here. */
   readonly #early = new WeakMap<Address, Draft>();
+  readonly #observations: OwnObservation[] = [];
   #isCutOff = false;
-  #pollersRevision = 0;
 
   constructor(known: Knowledge, probes: Probes, queue: OpinionQueue) {
     this.#known = known;
@@ -70,21 +71,15 @@ export class OwnPolls {
     return this.#unconfirmed.size > 0;
   }
 
-  /** Takes the retry of a scheduled poll, unless its failure would not count. */
-  scheduledRetry(name: CacheName, family: Family): void {
-    const { caches, config } = this.#known;
-    const address = caches.find(name, family);
-    if (address === undefined || family === config.missingFamily) return;
-    if (!address.cache.state.toleratesFailure(family)) this.retried(address);
+  /** Returns the observations since the last call. */
+  takeObservations(): readonly OwnObservation[] {
+    return this.#observations.splice(0);
   }
 
-  /** Notes that a poll has had no response for half its timeout, and is about to be sent again. */
-  retried(address: Address): void {
-    const { effects, nowMs } = this.#known;
-    const failures = this.#continueFailures(address, nowMs - address.cache.timeoutMs / 2);
-    if (!failures.isConfirmed && failures.count < URGENT_FAILURES) this.#testNetwork(address);
-    // The tests of the network count only if they were sent before the retry, so that is dated after them.
-    effects.push({ kind: 'step', input: { kind: 'overdue', address } });
+  /** Tests the network. That counts only if it is sent before the retry, so `markOverdue` dates that afterwards. */
+  beforeRetry(address: Address): void {
+    const failures = this.#continueFailures(address, this.#known.nowMs - address.cache.timeoutMs / 2);
+    if (!failures.isConfirmed && failures.polls.failed < URGENT_FAILURES) this.#testNetwork(address);
   }
 
   /** Marks the last answer as overdue. The deputies start their polls now. */
@@ -96,31 +91,25 @@ export class OwnPolls {
     if (own !== null && isAnswer(own)) this.#observe(address, { ...own, sinceMs: failures.sinceMs });
   }
 
-  /** Takes a scheduled poll that `CacheStates` has recorded. */
-  polled(poll: ParsedPoll, response: Response): void {
-    const { caches, config } = this.#known;
+  polled(poll: ScheduledPoll): void {
+    const { caches } = this.#known;
+    const { isUsable, finding } = poll;
     const address = caches.find(poll.cache, poll.family);
     if (address === undefined) return;
-    const isUsable = poll.outcome.kind === 'sample';
-    const end = {
-      response,
-      durationMs: poll.durationMs,
-      endMs: poll.monotonicMs,
-      handshakeMs: poll.handshakeMs,
-    };
-    this.recordResponse(address, end, isUsable);
-    if (showsReach(address.cache.state.monitored, poll)) caches.reached.add(address);
-    const result = scheduledResult(address, poll, config);
-    if (result !== null) this.record(address, { ...result, ...end, isScheduled: true });
+    this.recordResponse(address, poll, isUsable);
+    if (poll.showsReach) caches.reached.add(address);
+    const { response, durationMs, endMs } = poll;
+    if (finding !== null)
+      this.record(address, { ...finding, response, durationMs, endMs, isScheduled: true });
     else if (isUsable && poll.poller === 'health') this.#forgetFailures(address);
     this.release(poll.cache);
   }
 
   /** Records what a poll says about this monitor's network and its path. */
   recordResponse({ cache, path }: Address, poll: PollEnd, isUsable: boolean): void {
-    const { self, observers, network } = this.#known;
+    const { self, paths, network } = this.#known;
     network.cachePolled(cache.cachegroup, poll, isUsable);
-    if (isUsable) observers.mergePath(self, path, { answeredMs: poll.endMs });
+    if (isUsable) paths.mergePath(self, path, { answeredMs: poll.endMs });
   }
 
   /** Records what a poll says about its cache. */
@@ -169,15 +158,15 @@ export class OwnPolls {
 
   /** After a handover, this monitor's last polls must not look like those of an owner. */
   #retractPolls(): void {
-    const { caches, surroundings } = this.#known;
-    if (this.#pollersRevision === surroundings.states.pollersRevision) return;
-    this.#pollersRevision = surroundings.states.pollersRevision;
-    for (const { state, addresses } of caches.all) {
-      for (const address of isPolledLocally(state) ? [] : addresses) {
+    const { caches } = this.#known;
+    for (const name of caches.handedOver) {
+      const cache = caches.get(name);
+      for (const address of cache === undefined || isPolledLocally(cache.state) ? [] : cache.addresses) {
         this.#early.delete(address);
         if (address.own?.isScheduled) this.#observe(address, { ...address.own, isScheduled: false });
       }
     }
+    caches.handedOver.clear();
   }
 
   #forgetFailures(address: Address): void {
@@ -199,18 +188,18 @@ export class OwnPolls {
   }
 
   #failed(address: Address, { response, durationMs, endMs, isScheduled }: OwnPoll, nowMs: number): Failures {
-    const { self, observers } = this.#known;
+    const { self, paths } = this.#known;
     const { cache, path } = address;
     // After a stall, `nowMs - durationMs` would date a request from an outage after its end.
     const startMs = endMs - durationMs;
     const failures = this.#continueFailures(address, startMs);
     const wasConfirmed = failures.isConfirmed;
-    failures.count++;
+    failures.polls.add(FAILED);
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
     failures.latestMs = nowMs;
     if (!lacksResponse(response)) failures.isConfirmed = true;
     else if (wasConfirmed && this.#needsNewProof(address)) failures.isConfirmed = false;
-    const isUrgent = !this.#confirm(address, failures, nowMs) && failures.count <= URGENT_FAILURES;
+    const isUrgent = !this.#confirm(address, failures, nowMs) && failures.polls.failed <= URGENT_FAILURES;
     const needsProof = isUrgent || (failures.hadNetwork && !failures.isConfirmed);
     if (needsProof) this.#unconfirmed.set(address, nowMs + cache.timeoutMs);
     else this.#unconfirmed.delete(address);
@@ -220,12 +209,12 @@ export class OwnPolls {
       known?.failingMs == null &&
       (known?.answeredMs ?? NEVER) < failures.sinceMs - networkToleranceMs(cache.timeoutMs)
     )
-      observers.mergePath(self, path, { failingMs: failures.sinceMs });
+      paths.mergePath(self, path, { failingMs: failures.sinceMs });
 
     // This failure may confirm an earlier one over the other IP family.
     for (const one of cache.addresses) if (one !== address) this.#confirmLater(one, nowMs);
     if (needsProof) this.#testNetwork(address);
-    else if (failures.count === 1) this.#probes.pollNeighbour(address);
+    else if (failures.polls.failed === 1) this.#probes.pollNeighbour(address);
     // A dead cache stays up until both IP families have failed, so the other one comes first (D152).
     const mayBeUp = ({ own }: Address): boolean =>
       own?.result !== 'unhealthy' || isProtected(cache.state.monitored);
@@ -234,7 +223,7 @@ export class OwnPolls {
     );
     const unsure = cache.addresses.find((one) => this.#failures.get(one)?.isConfirmed === false);
     // The second opinions before a takeover may have left the other family out.
-    const isFirst = failures.count === 1 || (isScheduled && address.own?.isScheduled === false);
+    const isFirst = failures.polls.failed === 1 || (isScheduled && address.own?.isScheduled === false);
     if (isFirst && other !== undefined) this.#pollAgain(other);
     else if (isUrgent) this.#pollAgain(address);
     else if (failures.isConfirmed && !wasConfirmed && unsure !== undefined) this.#pollAgain(unsure);
@@ -243,17 +232,17 @@ export class OwnPolls {
 
   /** With `pessimistic` a failure overrules answers, so its proof must not outlast an outage of this monitor. */
   #needsNewProof({ cache }: Address): boolean {
-    const { network, config, stretch, nowMs } = this.#known;
+    const { network, config, pace, nowMs } = this.#known;
     if (config.protocol !== 'pessimistic') return false;
-    if (network.cutOffReason(nowMs) !== null) return true;
-    const fromMs = nowMs - stretch * maxSilenceMs(config);
+    if (network.isCutOff) return true;
+    const fromMs = nowMs - pace.longer(maxSilenceMs(config));
     return !network.worked(cache.cachegroup, { fromMs, untilMs: nowMs, silentMs: fromMs });
   }
 
   #confirmLater(address: Address, nowMs: number): void {
     const { own } = address;
     const failures = this.#failures.get(address);
-    if (own?.result !== 'failed' || failures?.isConfirmed !== false) return;
+    if (own?.result !== 'failed' || failures?.isConfirmed !== false || failures.polls.failed === 0) return;
     const { hadNetwork } = failures;
     if (this.#confirm(address, failures, nowMs)) {
       this.#unconfirmed.delete(address);
@@ -266,7 +255,9 @@ export class OwnPolls {
   }
 
   #confirm(address: Address, failures: Failures, nowMs: number): boolean {
-    if (failures.isConfirmed || failures.count < failures.needed) return failures.isConfirmed;
+    if (failures.isConfirmed) return true;
+    if (address.cache.state.monitored.isFar && !failures.polls.isEnough(PASSED, FAILED, FROM_AFAR))
+      return false;
     const { cachegroup, timeoutMs, addresses } = address.cache;
     const { network, config, self } = this.#known;
     // A later failure over the other IP family serves as the second request.
@@ -277,12 +268,12 @@ export class OwnPolls {
     // If that family has just failed, the cache has been silent since then.
     const sinceMs = Math.min(
       failures.sinceMs,
-      ...both.filter(({ count }) => count <= URGENT_FAILURES).map((one) => one.sinceMs),
+      ...both.filter(({ polls }) => polls.failed <= URGENT_FAILURES).map((one) => one.sinceMs),
     );
     const silentMs = Math.min(sinceMs, self.paths.get(address.path)?.failingMs ?? sinceMs);
     const from = (ms: number): number =>
       Math.max(ms - networkToleranceMs(timeoutMs), attemptMs - timeoutMs - config.intervalMs);
-    const isUrgent = failures.count <= URGENT_FAILURES;
+    const isUrgent = failures.polls.failed <= URGENT_FAILURES;
     // The end of an outage is known only to within the jitter.
     const untilMs = isUrgent ? attemptMs : attemptMs - JITTER_MS;
     const halfwayMs = (attemptMs + failures.latestMs) / 2;
@@ -299,25 +290,24 @@ export class OwnPolls {
 
   /** Continues the failures of an address, unless this monitor has not polled it for a while, or they are outdated. */
   #continueFailures(address: Address, startMs: number): Failures {
-    const { nowMs, config, stretch } = this.#known;
+    const { nowMs, config, pace } = this.#known;
     const { cache, answeredMs, observations } = address;
     const known = this.#failures.get(address);
-    const maxGapMs = roundMs(config, cache.addresses.length + 0.5) * stretch;
+    const maxGapMs = pace.longer(roundMs(config, cache.addresses.length + 0.5));
     // Answers to other monitors refute failures that began earlier. Once those answers end, new failures must count.
     const isOutdated =
       answeredMs > (known?.sinceMs ?? NEVER) &&
       nowMs - answeredMs > refutingMs(config, cache.addresses.length, cache.timeoutMs) &&
       !observations.some(isAnswer);
     if (known !== undefined && startMs - known.latestMs < maxGapMs && !isOutdated) return known;
-    const needed = address.cache.state.monitored.isFar ? 2 : 1;
     const times = { sinceMs: nowMs, retriedMs: NEVER, attemptMs: NEVER, latestMs: nowMs };
-    const failures = { ...times, needed, count: 0, hadNetwork: false, isConfirmed: false };
+    const failures = { ...times, polls: new Streak(), hadNetwork: false, isConfirmed: false };
     this.#failures.set(address, failures);
     return failures;
   }
 
   #observe(address: Address, poll: Draft): void {
-    const { self, nowMs, effects } = this.#known;
+    const { self, nowMs } = this.#known;
     const { result, verdict, isScheduled, isConfirmed, atMs, sinceMs, lastPollMs, errorShare } = poll;
     // The clock makes the sequence continue after a restart.
     const sequence = Math.max(Math.round(nowMs), (address.own?.sequence ?? 0) + 1);
@@ -337,9 +327,7 @@ export class OwnPolls {
       changedMs: NEVER,
     };
     address.setOwn(observation);
-    const caches = [address.cache];
-    const observations = [{ caches, family: address.family, observation }];
-    effects.push({ kind: 'step', input: { kind: 'observed', observations, caches } });
+    this.#observations.push({ address, observation });
   }
 
   /** Polls other caches and groups now, to find out whether this monitor's network works. */
@@ -350,7 +338,9 @@ export class OwnPolls {
   }
 
   #pollAgain(address: Address): void {
-    if (isPolledLocally(address.cache.state)) this.#known.effects.push({ kind: 'poll-soon', address });
+    const { cache, family } = address;
+    if (isPolledLocally(cache.state))
+      this.#known.effects.push({ kind: 'poll-soon', cache: cache.name, family });
     else this.#queue.repeat(address);
   }
 }

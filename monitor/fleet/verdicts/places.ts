@@ -1,6 +1,6 @@
 import { type CachegroupName, type GroupName, groupName } from '../../../common/ids.ts';
 import { siteOfGroup } from '../../../common/sites/site-names.ts';
-import type { Observer } from './observation.ts';
+import type { Observer } from './roster-rows.ts';
 
 /** What verdicts need to know of the sites. */
 export interface SitesConfig {

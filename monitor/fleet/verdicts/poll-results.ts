@@ -1,6 +1,6 @@
 /** Turns this monitor's polls and second opinions into the results that it reports. */
 
-import type { Family, PollingProtocol } from '../../../common/snapshot/polling-protocols.ts';
+import type { PollingProtocol } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Measurement, PollError } from '../../health/cause.ts';
 import { isProtected, protectedVerdict } from '../../health/damping.ts';
@@ -9,10 +9,12 @@ import { isUpOver } from '../../health/family-events.ts';
 import { described } from '../../health/findings.ts';
 import { isActive, isEjected } from '../../health/hold.ts';
 import { lastEvaluation } from '../../health/local-polls.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { withOverload } from '../../health/overload.ts';
 import { shortError } from '../../health/parse-status-text.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { mayBeFull } from '../../health/rough-rates.ts';
+import { isSlowPoll } from '../../health/slow-polls.ts';
 import { UNMEASURED } from '../../health/status-text.ts';
 import {
   checkPoll,
@@ -22,26 +24,53 @@ import {
   type Verdict,
   verdictAfter,
 } from '../../health/verdict.ts';
+import type { Response } from '../../pipeline/poll-review.ts';
 import type { Address } from './address.ts';
+import type { Finding, ScheduledPoll } from './messages.ts';
 import type { Observation } from './observation.ts';
+import type { ResultRules } from './verdicts-config.ts';
 
 type Result = Pick<Observation, 'result' | 'verdict'>;
 
-export interface ResultRules {
-  readonly pollingProtocol: PollingProtocol;
-  /** The IP family in which this host has no address, if any. Its polls fail, which is no lost path. */
-  readonly missingFamily: Family | null;
-  readonly hasStatPolls: boolean;
-}
-
-/** Returns the result of a poll that `CacheStates` has recorded, or null if other polls outweigh it. */
-export function scheduledResult(
-  { cache: { state }, own }: Address,
+/**
+ * Returns the input for a poll that `CacheStates` has recorded.
+ *
+ * @param previous the verdict of this monitor's last observation of that address
+ */
+export const scheduledPoll = (
+  state: CacheState,
   poll: ParsedPoll,
+  response: Response,
+  previous: Verdict | null,
+  rules: ResultRules,
+): ScheduledPoll => ({
+  cache: poll.cache,
+  family: poll.family,
+  poller: poll.poller,
+  response,
+  durationMs: poll.durationMs,
+  endMs: poll.monotonicMs,
+  handshakeMs: poll.handshakeMs,
+  isUsable: poll.outcome.kind === 'sample',
+  showsReach: showsReach(state.monitored, poll),
+  finding: findingOf(state, poll, previous, rules),
+});
+
+/** Returns true if a poll shows that the path to the cache is good enough. */
+const showsReach = (
+  cache: MonitoredCache,
+  { outcome, durationMs, pathMs = 0, serviceTimeMs }: ParsedPoll,
+): boolean =>
+  outcome.kind === 'sample' && !isSlowPoll(cache, { queryTimeMs: durationMs - pathMs, serviceTimeMs });
+
+function findingOf(
+  state: CacheState,
+  poll: ParsedPoll,
+  previous: Verdict | null,
   { pollingProtocol, missingFamily, hasStatPolls }: ResultRules,
-): (Result & Pick<Observation, 'lastPollMs' | 'errorShare' | 'lacks'>) | null {
+): Finding | null {
   const { family, outcome, endMs } = poll;
-  const verdict = verdictInService(state, poll, own?.verdict ?? null, pollingProtocol);
+  const verdict = verdictInService(state, poll, previous, pollingProtocol);
   if (state.decisiveMs !== poll.monotonicMs || verdict === null) return null;
   if (outcome.kind === 'error' && family !== missingFamily)
     return { ...failure(state, { ...outcome, family, endMs }, verdict, pollingProtocol), lastPollMs: endMs };

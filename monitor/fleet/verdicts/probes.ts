@@ -7,8 +7,9 @@ import type { Address, ObservedCache } from './address.ts';
 import { FAMILIES } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
 import type { ExtraPollResult, SentProbe } from './messages.ts';
-import { isAnswer, NEVER } from './observation.ts';
-import { cachegroupOf, isFailingOn, pathKey } from './observers.ts';
+import { isAnswer } from './observation.ts';
+import { cachegroupOf, isFailingOn, pathKey } from './paths.ts';
+import { NEVER } from './roster-rows.ts';
 import { networkToleranceMs, PROBE_INTERVAL_MS } from './timing.ts';
 import type { ProbeTarget } from './verdicts-config.ts';
 
@@ -66,7 +67,7 @@ export class Probes {
 
   /** Probes a cachegroup every half minute, unless it is near and answers this monitor's polls. */
   tick(): void {
-    const { self, caches, network, uplink, config, stretch, nowMs } = this.#known;
+    const { self, caches, network, uplink, config, pace, nowMs } = this.#known;
     const needsProof =
       network.hearsNoGroup &&
       [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
@@ -79,9 +80,9 @@ export class Probes {
       const measures = distance === 'unsure' || distance === 'far';
       const isQuick = failingMs === null ? needsProof || distance === 'unsure' : failures <= QUICK_PROBES;
       const dueMs = isQuick
-        ? startedMs + stretch * config.intervalMs
-        : Math.max(startedMs, measures ? NEVER : answeredMs) + stretch * PROBE_INTERVAL_MS;
-      if (nowMs < dueMs || started >= MAX_PROBES_PER_TICK / stretch) continue;
+        ? startedMs + pace.longer(config.intervalMs)
+        : Math.max(startedMs, measures ? NEVER : answeredMs) + pace.longer(PROBE_INTERVAL_MS);
+      if (nowMs < dueMs || started >= pace.fewer(MAX_PROBES_PER_TICK)) continue;
       if (this.#probePath(members, family, nowMs, measures)) started++;
     }
     if (network.isQuiet && this.#claimTest(ANY, NEVER, config.intervalMs)) this.#probeAny(null);
@@ -89,10 +90,10 @@ export class Probes {
 
   /** Probes the cachegroup of an address: once when it has fallen silent, and then once per interval. */
   probeFailing({ address: { cache, family, path }, sinceMs }: WantedProbe): void {
-    const { caches, config, stretch, nowMs } = this.#known;
+    const { caches, config, pace, nowMs } = this.#known;
     const startedMs = this.#paths.get(path)?.startedMs ?? NEVER;
     const isCurrent = startedMs >= sinceMs;
-    if (isCurrent && nowMs - startedMs < stretch * config.intervalMs) return;
+    if (isCurrent && nowMs - startedMs < pace.longer(config.intervalMs)) return;
     this.#probePath(caches.inCachegroup(cache.cachegroup), family, nowMs);
   }
 
@@ -117,12 +118,9 @@ export class Probes {
       this.#probeLatest((one) => one !== cachegroup && uplink.isFar(one) === true);
   }
 
-  record(
-    { cache: { cachegroup }, family, sentMs, wasFailing }: SentProbe,
-    poll: ExtraPollResult | null,
-  ): void {
+  record({ cachegroup, family, sentMs, wasFailing }: SentProbe, poll: ExtraPollResult | null): void {
     if (poll === null || poll.response === 'unsent') return;
-    const { self, observers, network } = this.#known;
+    const { self, paths, network } = this.#known;
     const key = pathKey(family, cachegroup);
     const isUsable = poll.evaluation.kind !== 'error';
     network.cachePolled(cachegroup, poll, isUsable);
@@ -131,9 +129,8 @@ export class Probes {
     const { answeredMs = NEVER, failingMs = null, probeMs: lastMs = 0 } = self.paths.get(key) ?? {};
     // The probe that ends an outage may have waited for the network.
     const probeMs = wasFailing && lastMs > 0 ? Math.min(lastMs, poll.durationMs) : poll.durationMs;
-    if (isUsable) observers.mergePath(self, key, { answeredMs: poll.endMs, probeMs });
-    else if (failingMs === null && answeredMs < sentMs)
-      observers.mergePath(self, key, { failingMs: poll.endMs });
+    if (isUsable) paths.mergePath(self, key, { answeredMs: poll.endMs, probeMs });
+    else if (failingMs === null && answeredMs < sentMs) paths.mergePath(self, key, { failingMs: poll.endMs });
   }
 
   /** Returns false if the cachegroup has no cache to probe. */
@@ -158,8 +155,8 @@ export class Probes {
 
   /** Notes a test of the network. Returns false if a recent response or test makes it needless. */
   #claimTest(scope: Scope, respondedMs: number, withinMs: number): boolean {
-    const { nowMs } = this.#known;
-    const pauseMs = withinMs * this.#known.stretch;
+    const { pace, nowMs } = this.#known;
+    const pauseMs = pace.longer(withinMs);
     if (nowMs - Math.max(respondedMs, this.#testedMs.get(scope) ?? NEVER) < pauseMs) return false;
     this.#testedMs.set(scope, nowMs);
     return true;
@@ -214,10 +211,10 @@ export class Probes {
     return undefined;
   }
 
-  #probe(cache: ProbeTarget, family: Family): void {
+  #probe({ name: cache, cachegroup }: ProbeTarget, family: Family): void {
     const { self, config, effects, nowMs: sentMs } = this.#known;
-    const wasFailing = isFailingOn(self, pathKey(family, cache.cachegroup));
+    const wasFailing = isFailingOn(self, pathKey(family, cachegroup));
     if (family !== config.missingFamily)
-      effects.push({ kind: 'send-probe', probe: { cache, family, sentMs, wasFailing } });
+      effects.push({ kind: 'send-probe', probe: { cache, cachegroup, family, sentMs, wasFailing } });
   }
 }

@@ -35,15 +35,16 @@ export function verdictToPublish(
     from: observer.group === self.group ? observer.name : observer.group,
     receivedMs: isOld && !hasOwnVerdict(state) ? wallMs - Math.round(nowMs - atMs) : wallMs,
     errorShare: isOld ? undefined : errorShare,
-    awaited: state.unproven.length === 0 ? undefined : awaitedFamilies(cache),
+    awaited: cache.addresses.some(isAwaited)
+      ? cache.addresses.filter(isAwaited).map(({ family }) => family)
+      : undefined,
     replacesOwn: replacesOwn(cache, parts)
       ? { family: latest.address.family, upFrom: upFromOf(parts) }
       : undefined,
   };
 }
 
-const awaitedFamilies = ({ addresses }: ObservedCache): readonly Family[] =>
-  addresses.flatMap((one) => (one.decision.by === null && !isUnpolled(one) ? one.family : []));
+const isAwaited = (address: Address): boolean => address.decision.by === null && !isUnpolled(address);
 
 const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
   addresses.some(({ own }) => own?.result === 'failed');
@@ -51,16 +52,6 @@ const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
 function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verdict: Verdict): boolean {
   const { phase, decided, monitored } = cache.state;
   const has = (row: Decision['row']): boolean => parts.some(({ address }) => address.decision.row === row);
-  // An answer from before a move brings no cache back.
-  if (
-    cache.state.verdict?.isAvailable === false &&
-    parts.some(({ address, by }) => by.result === 'healthy' && address.last === null)
-  )
-    return true;
-  // A firewall may keep the deputies from a new address, so its owner gets the time that a move allows.
-  const isFromDeputy = ({ address: { family, decision }, by }: AddressVerdict): boolean =>
-    decision.row === 'no-state' && !by.isScheduled && cache.state.unproven.includes(family);
-  if (parts.some(isFromDeputy)) return true;
   if (decided !== null) return has('waiting') && hasSameFamilies(decided, verdict);
   // A starting monitor prefers its own first polls to an old state.
   if (phase === 'starting' && !hasOwnFailure(cache) && (has('unknown') || has('no-state'))) return true;

@@ -6,12 +6,13 @@ import { type CalmCache, publishInBlocks } from './blocks.ts';
 import { DeadCachegroups } from './dead-cachegroups.ts';
 import { decidingParts, isUnpolled } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
-import { isAnswer, isRoutine, NEVER, type Observation, type Observer } from './observation.ts';
+import { isAnswer, isRoutine, type Observation } from './observation.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { verdictToPublish } from './publish.ts';
 import { type AddressVerdict, addressVerdict } from './published-verdict.ts';
+import { NEVER, type Observer } from './roster-rows.ts';
 import { decide, type Facts } from './rule.ts';
-import { freshMs, measuringMs, newsMs, usesSecondOpinions } from './timing.ts';
+import { measuringMs, newsMs, usesSecondOpinions } from './timing.ts';
 import { awaitedMonitors, updatePhase } from './waits.ts';
 
 /** Applies the rule to caches: when they have news, and when a wait ends or an observation expires. */
@@ -23,7 +24,7 @@ export class Reviews {
 
   constructor(known: Knowledge) {
     this.#known = known;
-    this.#dead = new DeadCachegroups(known.observers);
+    this.#dead = new DeadCachegroups(known.paths);
   }
 
   /** A new config makes all caches due. */
@@ -66,8 +67,8 @@ export class Reviews {
 
   /** Reviews the waits that have ended or have news of their paths, and with `all` also expired observations. */
   reviewDue(all: boolean, changedPaths: { has(path: string): boolean }): void {
-    const { caches, silence, config, contacts, stretch, nowMs } = this.#known;
-    const due = new Set(observedBy(caches, silence.tick(config, contacts.roundTripMs, stretch, nowMs)));
+    const { caches, roster, network, nowMs } = this.#known;
+    const due = new Set(observedBy(caches, roster.tick(network.isCutOff)));
     const deadPaths = this.#dead.takeChanges();
     for (const address of caches.doubts) {
       const { cache, reviewMs, path } = address;
@@ -114,18 +115,18 @@ export class Reviews {
   }
 
   #freshness({ addresses, timeoutMs }: ObservedCache): (one: Observation) => boolean {
-    const { config, silence, stretch, nowMs } = this.#known;
-    const maxAgeMs = freshMs(config, addresses.length, timeoutMs, stretch);
+    const { config, roster, pace, nowMs } = this.#known;
+    const maxAgeMs = pace.freshMs(addresses.length, timeoutMs);
     return ({ atMs, observer }) =>
-      nowMs - atMs < maxAgeMs && (config.groupFailoverMs === 0 || !silence.has(observer));
+      nowMs - atMs < maxAgeMs && (config.groupFailoverMs === 0 || !roster.isSilent(observer));
   }
 
   #expire(address: Address): void {
-    const { config, stretch, nowMs } = this.#known;
+    const { pace, usualPace, nowMs } = this.#known;
     const { addresses, timeoutMs } = address.cache;
     address.expire(this.#freshness(address.cache));
-    const usualMs = freshMs(config, addresses.length, timeoutMs, 1);
-    const maxAgeMs = freshMs(config, addresses.length, timeoutMs, stretch);
+    const usualMs = usualPace.freshMs(addresses.length, timeoutMs);
+    const maxAgeMs = pace.freshMs(addresses.length, timeoutMs);
     for (const { atMs } of address.observations) address.reviewAt(atMs + usualMs, atMs + maxAgeMs, nowMs);
   }
 
@@ -143,7 +144,7 @@ export class Reviews {
     if (row === 'down' && address.last?.result === 'healthy') this.#dead.add(address, by);
     if (row !== 'no-state' && isAnswer(by)) address.keepLastState(by);
     else if (row === 'status' && by.isConfirmed && facts.normallyReaches(by.observer))
-      address.endLastState(by.atMs);
+      address.endState(by.atMs);
   }
 
   #factsOf(address: Address): Facts {
@@ -155,7 +156,7 @@ export class Reviews {
       observations: address.observations,
       last: address.last,
       answeredMs: address.answeredMs,
-      isUnproven: cache.state.unproven.includes(address.family),
+      hasEnded: address.hasEnded,
       overloadsSinceMs: nowMs - measuringMs(config),
       protocol: config.protocol,
       usesSecondOpinions: usesSecondOpinions(config),
@@ -177,7 +178,6 @@ export class Reviews {
 const isCalm = ({ notable }: ObservedCaches, cache: ObservedCache): boolean =>
   !notable.has(cache) &&
   !isPolledLocally(cache.state) &&
-  cache.state.unproven.length === 0 &&
   cache.addresses.every(({ observations }) => observations.every(({ isUndated }) => !isUndated));
 
 function observedBy({ layout }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
@@ -188,16 +188,13 @@ function observedBy({ layout }: ObservedCaches, monitors: readonly Observer[]): 
 
 function shouldReach(known: Knowledge, monitor: Observer, address: Address): boolean {
   const { cache, path, answeredMs } = address;
-  const { observers, config } = known;
+  const { paths, config } = known;
   // Its answers are from another cachegroup, so it has moved before this monitor got its first snapshot.
-  if (answeredMs > NEVER && cache.addresses.every((one) => observers.isUnreached(one.path))) return true;
+  if (answeredMs > NEVER && cache.addresses.every((one) => paths.isUnreached(one.path))) return true;
   // The path is unknown, as for a new cachegroup, but an owner should reach its caches.
-  if (!monitor.sharesPaths || observers.isUnreached(path))
-    return (
-      known.isOwner(monitor, cache) && !cache.addresses.some((one) => observers.hasLost(monitor, one.path))
-    );
+  if (!monitor.sharesPaths || paths.isUnreached(path))
+    return known.isOwner(monitor, cache) && !cache.addresses.some((one) => paths.hasLost(monitor, one.path));
   return (
-    observers.hasReached(monitor, path) &&
-    !(usesSecondOpinions(config) && known.leavesToOthers(monitor, address))
+    paths.hasReached(monitor, path) && !(usesSecondOpinions(config) && known.leavesToOthers(monitor, address))
   );
 }

@@ -9,8 +9,9 @@ import { monitoredCache } from '../../health/testing/builders.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import { type Address, newAddress } from './address.ts';
 import { haveMostDeputiesFailed } from './deputies.ts';
-import { NEVER, type Observation, type Observer } from './observation.ts';
+import type { Observation } from './observation.ts';
 import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
+import { NEVER, newObserver, type Observer } from './roster-rows.ts';
 import { type Decision, decide, type Facts } from './rule.ts';
 import { HOP_MS, measuringMs, REQUEST_MS } from './timing.ts';
 import { NO_CONFIG } from './verdicts-config.ts';
@@ -18,8 +19,8 @@ import { NO_CONFIG } from './verdicts-config.ts';
 const NOW = 100_000;
 
 const observerOf = (name: string): Observer => ({
-  ...{ group: groupName(name.slice(0, 1)), name, sharesPaths: true },
-  ...{ heardMs: NOW, respondedMs: NOW, busyMs: NEVER, isStarting: false, takesOver: false, paths: new Map() },
+  ...newObserver({ group: groupName(name.slice(0, 1)), name, sharesPaths: true }),
+  ...{ heardMs: NOW, respondedMs: NOW },
 });
 
 /** Group `a` owns the cache. */
@@ -55,7 +56,7 @@ const factsOf = (observations: readonly Observation[], changes: Partial<Facts>):
   ...{ status: 'REPORTED', observations, last: LAST, answeredMs: LAST.atMs, overloadsSinceMs: NEVER },
   ...{ protocol: 'optimistic', usesSecondOpinions: true, isOverdue: false },
   cachegroupFailure: null,
-  isUnproven: false,
+  hasEnded: false,
   hasAnswered: () => true,
   isOwner: ({ group }) => group === 'a',
   normallyReaches: () => true,
@@ -234,10 +235,9 @@ describe('rows "unknown" and "no-state"', () => {
   it('take any confirmed failure without a last state', () =>
     assertRow([failed], stranger, 'no-state', failed));
   const unconfirmed = { ...failed, isConfirmed: false };
-  it('ignore an unconfirmed failure', () =>
-    assertRow([unconfirmed], { ...stranger, answeredMs: NEVER }, 'no-state', null));
+  it('ignore an unconfirmed failure', () => assertRow([unconfirmed], stranger, 'no-state', null));
   it('take an unconfirmed failure after the end of a last state, but only from an owner', () => {
-    const moved = { ...stranger, answeredMs: 0 };
+    const moved = { ...stranger, hasEnded: true };
     assertRow([unconfirmed], moved, 'no-state', unconfirmed);
     assertRow([unconfirmed], { ...moved, isOwner: () => false }, 'no-state', null);
   });

@@ -5,15 +5,8 @@ import type { ServerStatus } from '../../../common/snapshot/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { FAILED, isOverload, type Level, OVERLOADED, PASSED } from '../../health/overload.ts';
-import {
-  cannotMeasure,
-  isAnswer,
-  isServing,
-  isSlow,
-  NEVER,
-  type Observation,
-  type Observer,
-} from './observation.ts';
+import { cannotMeasure, isAnswer, isServing, isSlow, type Observation } from './observation.ts';
+import type { Observer } from './roster-rows.ts';
 import { HOP_MS, REQUEST_MS } from './timing.ts';
 
 /** Everything that the verdict on one cache over one IP family depends on. */
@@ -26,8 +19,8 @@ export interface Facts {
   readonly last: Observation | null;
   /** The time of the last answer that any monitor got. */
   readonly answeredMs: number;
-  /** True while routers get the verdict of an address or port that the cache has left. */
-  readonly isUnproven: boolean;
+  /** True while routers get a state from before a move, or before a failure out of service. */
+  readonly hasEnded: boolean;
   /** Monitors that take nothing over measure rates as deputies, which can lift a finding from before this time. */
   readonly overloadsSinceMs: number;
   readonly protocol: HealthProtocol;
@@ -58,7 +51,8 @@ export interface Decision {
    * - `down`: a monitor that normally reaches the cachegroup has failed while its network worked, and none has had
    *   an answer since. Or the whole cachegroup is dead.
    * - `unknown`: the last state stays, although no monitor can confirm it.
-   * - `no-state`: there is no last state, so any confirmed failure takes the cache down.
+   * - `no-state`: there is no last state, so any confirmed failure takes the cache down. If the state has ended,
+   *   only the owner's failure does.
    */
   readonly row: 'status' | 'owner' | 'other' | 'waiting' | 'down' | 'unknown' | 'no-state';
   /** The observation whose verdict is served, or null if there is none. */
@@ -102,14 +96,10 @@ function firstRule(facts: Facts): Decision {
   const failure = counted ?? failureOverBoth(failures, facts) ?? facts.cachegroupFailure;
   if (failure !== null) return { row: 'down', by: failure };
   if (last !== null) return { row: 'unknown', by: last };
-  return { row: 'no-state', by: failures[0] ?? failureAfterLastState(facts) ?? null };
+  // Routers must not keep a state that has ended, so the owner needs no proof. A firewall may explain a deputy's failure.
+  const byOwner = observations.find((one) => !isAnswer(one) && rankOf(one, facts) === OWNER);
+  return { row: 'no-state', by: (facts.hasEnded ? byOwner : failures[0]) ?? null };
 }
-
-/** Once a last state has ended, an owner's failure needs no confirmation. Without a verdict, routers would keep that state. */
-const failureAfterLastState = (facts: Facts): Observation | undefined =>
-  facts.answeredMs > NEVER || facts.isUnproven
-    ? facts.observations.find((one) => !isAnswer(one) && rankOf(one, facts) === OWNER)
-    : undefined;
 
 function byAnswer(answer: Observation, facts: Facts): Decision {
   const { observations, last, isOverdue, awaited } = facts;

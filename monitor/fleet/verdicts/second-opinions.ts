@@ -4,17 +4,18 @@ import { isProtected, levelOf } from '../../health/damping.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { levelOver } from '../../health/overload.ts';
+import { unlessSlowOnce } from '../../health/slow-polls.ts';
 import { Streak } from '../../health/streak.ts';
-import { fasterTimes, type PollTimes, timesOf } from '../../health/thresholds.ts';
 import { checkPoll, DOWN, type PollEvaluation } from '../../health/verdict.ts';
 import type { Address } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import type { ExtraPollResult } from './messages.ts';
-import { isAnswer, isSlow, NEVER, type Observation } from './observation.ts';
+import { isAnswer, isSlow, type Observation } from './observation.ts';
 import type { OpinionQueue } from './opinion-queue.ts';
 import type { OwnPolls } from './own-polls.ts';
 import { opinionResult } from './poll-results.ts';
 import type { Probes } from './probes.ts';
+import { NEVER } from './roster-rows.ts';
 import { SLOW_TICK_MS } from './timing.ts';
 import { wantedOpinions } from './wanted-opinions.ts';
 
@@ -32,8 +33,11 @@ export class SecondOpinions {
   readonly #queue: OpinionQueue;
   /** The second opinions in a row of each protected address. */
   readonly #streaks = new WeakMap<Address, Streak>();
-  /** The times of the last answered poll of each address. */
-  readonly #times = new WeakMap<Address, PollTimes>();
+  /** The slow answers in a row of each address. */
+  readonly #slowPolls = new WeakMap<Address, Streak>();
+  /** Keyed by their numbers. */
+  readonly #running = new Map<number, Address>();
+  #started = 0;
 
   constructor(known: Knowledge, own: OwnPolls, probes: Probes, queue: OpinionQueue) {
     this.#known = known;
@@ -45,7 +49,7 @@ export class SecondOpinions {
   /** Starts the polls that are due, and asks the groups whose polls a verdict waits for. */
   tick(isSlowTick: boolean): void {
     const known = this.#known;
-    const { self, caches, effects, stretch, nowMs } = known;
+    const { self, caches, effects, pace, nowMs } = known;
     // In an outage, most doubts are decided already.
     const isUrgent = (address: Address): boolean =>
       address.own?.isConfirmed === false ||
@@ -53,21 +57,26 @@ export class SecondOpinions {
       nowMs - address.deputiesSinceMs < SLOW_TICK_MS;
     const doubts = [...caches.doubts].filter((address) => isSlowTick || isUrgent(address));
     const { own, probes, awaited } = wantedOpinions(known, doubts);
-    const isBehind = this.#queue.run(own, Math.floor(MAX_RUNNING / stretch), known, (one) =>
+    const isBehind = this.#queue.run(own, Math.floor(pace.fewer(MAX_RUNNING)), known, (one) =>
       this.#start(one),
     );
-    if (isBehind || stretch > 1) self.busyMs = nowMs;
+    if (isBehind || pace.isShortOfCpu) self.busyMs = nowMs;
     for (const probe of probes) this.#probes.probeFailing(probe);
     if (awaited === null || this.#own.isUnsure) effects.push({ kind: 'ask' });
     else if (awaited.size > 0) effects.push({ kind: 'ask', groups: awaited });
   }
 
-  retried(address: Address): void {
-    if (this.#isCurrent(address)) this.#own.retried(address);
+  /** Returns the address that a running second opinion is about, unless its result would no longer count. */
+  addressOf(opinion: number): Address | undefined {
+    const address = this.#running.get(opinion);
+    return address && this.#isCurrent(address) ? address : undefined;
   }
 
-  record(address: Address, poll: ExtraPollResult | null): void {
+  record(opinion: number, poll: ExtraPollResult | null): void {
     const { config, wallMs } = this.#known;
+    const address = this.#running.get(opinion);
+    if (address === undefined) return;
+    this.#running.delete(opinion);
     this.#queue.end(address);
     if (poll === null || !this.#isCurrent(address, poll.endMs - poll.durationMs)) return;
     const evaluation = this.#evaluate(address, poll);
@@ -79,9 +88,9 @@ export class SecondOpinions {
 
   #start(address: Address): void {
     const { config, effects, nowMs } = this.#known;
-    const { cache } = address;
+    const { cache, family } = address;
     if (isPolledLocally(cache.state)) {
-      effects.push({ kind: 'poll-soon', address });
+      effects.push({ kind: 'poll-soon', cache: cache.name, family });
       this.#queue.end(address);
       return;
     }
@@ -89,9 +98,11 @@ export class SecondOpinions {
     if (nowMs < address.deadlineMs || !address.needsDeputies) this.#probes.pollElsewhere(cache);
     const reason = config.unpollable.get(cache.name);
     const isKnownDead = address.decision.row === 'down' && address.own?.isConfirmed === true;
-    if (reason === undefined) effects.push({ kind: 'send-opinion', address, isKnownDead });
+    const poll = { cache: cache.name, family, opinion: ++this.#started };
+    this.#running.set(poll.opinion, address);
+    if (reason === undefined) effects.push({ kind: 'send-opinion', poll, isKnownDead });
     else
-      this.record(address, {
+      this.record(poll.opinion, {
         evaluation: { kind: 'error', reason },
         response: 'unsent',
         durationMs: 0,
@@ -117,11 +128,11 @@ export class SecondOpinions {
       isScheduled && findingsOf(verdict.cause).isTooSlow === true;
     if (durationMs > limitMs && observations.some(isTooSlow))
       return { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` };
-    // One slow answer may only have lost a packet, unless it confirms that of another monitor.
-    const times = fasterTimes(evaluation, this.#times.get(address));
-    this.#times.set(address, timesOf(evaluation));
+    const streak = getOrCreate(this.#slowPolls, address, () => new Streak());
+    const lenient = unlessSlowOnce(streak, cache.state.monitored, evaluation);
+    // One slow answer is enough if it confirms that of another monitor.
     if (!isAnswering(address) && observations.some(isSlow)) return evaluation;
-    return isUpOver(cache.state.decided ?? DOWN, family) ? { ...evaluation, ...times } : evaluation;
+    return isUpOver(cache.state.decided ?? DOWN, family) ? lenient : evaluation;
   }
 
   /**
@@ -134,9 +145,8 @@ export class SecondOpinions {
     const cause = checkPoll(monitored, evaluation);
     const [from, to] = [levelOver(verdict, address.family, monitored), levelOf(cause)];
     const streak = getOrCreate(this.#streaks, address, () => new Streak());
-    streak.add(to);
-    if (cause.kind === 'not-available' || (to < from && !isAnswering(address))) return true;
-    return streak.isEnough(from, to, monitored.protection);
+    const isEnough = streak.counts(from, to, monitored.protection);
+    return isEnough || cause.kind === 'not-available' || (to < from && !isAnswering(address));
   }
 }
 

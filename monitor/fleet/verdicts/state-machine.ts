@@ -1,19 +1,22 @@
-import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
-import type { CachePolling } from './address.ts';
+import type { MonitorName } from '../../../common/ids.ts';
+import type { Address } from './address.ts';
 import { FleetNews } from './fleet-news.ts';
 import { Knowledge } from './knowledge.ts';
-import type { Effect, Input } from './messages.ts';
-import { NEVER } from './observation.ts';
+import type { Effect, Input, Moment, RunningPoll } from './messages.ts';
 import { OpinionQueue } from './opinion-queue.ts';
 import { OwnPolls } from './own-polls.ts';
+import { Pace } from './pace.ts';
 import { Probes } from './probes.ts';
-import type { Surroundings } from './records.ts';
 import { Reviews } from './reviews.ts';
+import { NEVER } from './roster-rows.ts';
 import { SecondOpinions } from './second-opinions.ts';
 import { SLOW_TICK_MS, TICK_MS } from './timing.ts';
-import { NO_CONFIG, type VerdictsConfig } from './verdicts-config.ts';
+import { NO_CONFIG } from './verdicts-config.ts';
 
-/** Decides the verdicts of distributed mode. It does no I/O, and reads no clock. See docs/internals/architecture.md. */
+/**
+ * Decides the verdicts of distributed mode. It knows only what its inputs have told it, so the same inputs give the
+ * same effects. See docs/internals/architecture.md.
+ */
 export class StateMachine {
   readonly known: Knowledge;
   readonly #probes: Probes;
@@ -21,11 +24,12 @@ export class StateMachine {
   readonly #opinions: SecondOpinions;
   readonly #reviews: Reviews;
   readonly #news: FleetNews;
+  #isStarting = true;
   #tickedMs = NEVER;
   #slowTickedMs = NEVER;
 
-  constructor(self: MonitorName, surroundings: Surroundings) {
-    const known = new Knowledge(self, surroundings);
+  constructor(self: MonitorName) {
+    const known = new Knowledge(self);
     const queue = new OpinionQueue();
     this.known = known;
     this.#probes = new Probes(known);
@@ -39,59 +43,69 @@ export class StateMachine {
     return this.#own.isUnsure;
   }
 
-  /** Takes one input at a time on the monotonic clock and the wall clock. Carry its effects out in their order. */
-  step(input: Input, nowMs: number, wallMs: number): readonly Effect[] {
+  /** Takes one input at a time. Carry its effects out in their order. */
+  step(input: Input, { nowMs, wallMs, stretch }: Moment): readonly Effect[] {
     const { known } = this;
     known.nowMs = nowMs;
     known.wallMs = wallMs;
+    known.pace = new Pace(input.kind === 'config' ? input.config : known.config, stretch);
     known.effects = [];
     known.network.catchUp.review(known);
     this.#take(input);
+    this.#mergeOwnPolls();
     return known.effects;
   }
 
   #take(input: Input): unknown {
-    const { observers, contacts, uplink, network, requests, nowMs } = this.known;
+    const { roster, caches, uplink, network, requests, nowMs } = this.known;
     switch (input.kind) {
       case 'config':
-        return this.#configure(input.config, input.polling);
+        return this.#configure(input);
+      case 'local':
+        this.#isStarting = input.isStarting;
+        return caches.update(input.states);
       case 'tick':
+        this.known.newsDelayMs = input.newsDelayMs;
         return this.#tick();
-      case 'review':
-        return this.#review();
+      case 'retrying':
+        return this.#withAddress(input.poll, (address) => this.#own.beforeRetry(address));
       case 'retried':
-        return this.#own.scheduledRetry(input.cache, input.family);
-      case 'overdue':
-        return this.#own.markOverdue(input.address);
+        return this.#withAddress(input.poll, (address) => this.#own.markOverdue(address));
       case 'polled':
-        return this.#own.polled(input.poll, input.response);
+        return this.#own.polled(input.poll);
       case 'measured':
         return this.#own.release(input.cache);
       case 'probed':
         return this.#probes.record(input.probe, input.poll);
-      case 'opinion-retried':
-        return this.#opinions.retried(input.address);
       case 'opinion-polled':
-        return this.#opinions.record(input.address, input.poll);
+        return this.#opinions.record(input.opinion, input.poll);
       case 'asking':
         this.#updateSelf();
+        roster.noteRequest(input.group);
         return requests.nextTurn();
+      case 'request-ended':
+        return roster.noteResult(input.member, input.isUsable);
+      case 'mode':
+        return roster.noteMode(input.member, input.isInLegacyMode);
+      case 'member-polled':
+        return this.#news.recordMemberPoll(input.member, input.outcome);
       case 'asked':
         this.#updateSelf();
         return this.#news.recordRequest(input.group, input.relay, input.requests);
       case 'group-asked':
-        return contacts.asked(input.group, input.timeMs);
-      case 'located':
-        return uplink.locateGroup(input.group, input.distanceMs, input.uplink);
+        return roster.noteAsked(input.group, input.timeMs);
+      case 'timed':
+        return roster.noteDistance(input.group, input.durationMs);
       case 'responded':
-        return network.groupResponded(input.group, input.sentMs, input.arrivedMs);
+        return network.groupResponded(input);
       case 'uplink-worked':
         return uplink.isBeyond(input.group) || network.uplinkWorked(input.timeMs);
       case 'starting':
         this.#updateSelf();
-        return observers.noteStarting(input.group, nowMs);
+        return roster.noteStarting(input.group, nowMs);
       case 'heard':
-        for (const monitor of input.monitors) monitor.heardMs = input.timeMs;
+        for (const monitor of input.monitors.map((id) => roster.register(id)))
+          roster.hear(monitor, { ...monitor, heardMs: input.timeMs });
         return;
       case 'monitors':
         this.#updateSelf();
@@ -105,24 +119,38 @@ export class StateMachine {
     }
   }
 
-  #configure(config: VerdictsConfig, polling: ReadonlyMap<CacheName, CachePolling>): void {
-    const { known } = this;
-    const { observers, caches, contacts, uplink, network, surroundings, nowMs } = known;
-    network.prepareFor(config);
-    known.config = config;
-    known.self = observers.register(config.group, known.self.name);
-    known.self.takesOver = config.groupFailoverMs > 0;
-    this.#updateSelf();
-    const groups = { has: (group: GroupName) => group === config.group || config.groups.has(group) };
-    caches.apply(surroundings.states.sorted, polling, nowMs);
-    for (const { addresses } of caches.all) for (const one of addresses) one.keepGroups(groups);
-    observers.prune(groups, caches.byCachegroup, nowMs);
-    for (const part of [contacts, uplink, network, this.#probes, this.#reviews, this.#news]) part.configure();
+  /** Skips a poll that says nothing about its cache any more. */
+  #withAddress({ cache, family, opinion }: RunningPoll, action: (address: Address) => void): void {
+    const { caches, config } = this.known;
+    const address = opinion === undefined ? caches.find(cache, family) : this.#opinions.addressOf(opinion);
+    if (address !== undefined && family !== config.missingFamily) action(address);
   }
 
-  /** Brings this monitor's own observations up to date. The review follows once they are stored. */
+  #mergeOwnPolls(): void {
+    const observations = this.#own.takeObservations();
+    if (observations.length > 0) this.#news.mergeOwn(observations);
+  }
+
+  #configure({ config, isStarting, ...plan }: Extract<Input, { kind: 'config' }>): void {
+    const { known } = this;
+    const { roster, paths, caches, uplink, network, nowMs } = known;
+    network.prepareFor(config);
+    known.config = config;
+    known.usualPace = new Pace(config);
+    known.self = roster.register({ ...known.self, group: config.group });
+    known.self.takesOver = config.groupFailoverMs > 0;
+    known.self.heardMs = nowMs;
+    const forgotten = roster.configure(known.self.name);
+    this.#isStarting = isStarting;
+    this.#updateSelf();
+    caches.apply(plan, nowMs);
+    for (const { addresses } of caches.all) for (const one of addresses) one.keepGroups(roster);
+    paths.prune(roster, forgotten, caches.byCachegroup);
+    for (const part of [uplink, network, this.#probes, this.#reviews]) part.configure();
+  }
+
   #tick(): void {
-    const { config, caches, deputies, network, requests, effects, nowMs } = this.known;
+    const { config, caches, deputies, network, requests, nowMs } = this.known;
     if (config === NO_CONFIG) return;
     // Answers may be waiting in the sockets after this process was stalled.
     const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
@@ -133,16 +161,17 @@ export class StateMachine {
     network.reset();
     requests.expire();
     this.#own.tick();
-    effects.push({ kind: 'step', input: { kind: 'review' } });
+    this.#mergeOwnPolls();
+    this.#review();
   }
 
   /** Ends waits that are over, and starts the second opinions and probes that are due. */
   #review(): void {
-    const { config, observers, uplink, blindness, nowMs } = this.known;
+    const { config, paths, uplink, blindness, nowMs } = this.known;
     const isSlowTick = nowMs - this.#slowTickedMs >= SLOW_TICK_MS;
-    const paths = observers.takeChanges(nowMs);
-    this.#reviews.reviewDue(isSlowTick, paths);
-    this.#news.notifyOfPaths(paths);
+    const changes = paths.takeChanges(nowMs);
+    this.#reviews.reviewDue(isSlowTick, changes);
+    this.#news.notifyOfPaths(changes);
     if (isSlowTick) {
       this.#slowTickedMs = nowMs;
       uplink.review();
@@ -156,10 +185,8 @@ export class StateMachine {
 
   /** Updates what reports say about this monitor. */
   #updateSelf(): void {
-    const { self, observers, network, surroundings, nowMs } = this.known;
-    self.heardMs = nowMs;
-    self.respondedMs = network.respondedMs;
-    self.isStarting = !surroundings.states.isLocalComplete;
-    if (self.isStarting) observers.noteStarting(self.group, nowMs);
+    const { self, roster, network, nowMs: heardMs } = this.known;
+    const { respondedMs } = network;
+    roster.hear(self, { heardMs, respondedMs, isStarting: this.#isStarting, busyMs: self.busyMs });
   }
 }

@@ -1,4 +1,4 @@
-/** All durations that verdicts depend on: first the fixed ones, then those that follow from the settings. */
+/** All durations that verdicts depend on: the fixed ones, then those that follow from the settings. See also `Pace`. */
 
 import type { HealthProtocol } from '../../config/settings.ts';
 import { MAX_FAR_TIMEOUTS } from '../../poll/poll-targets.ts';
@@ -69,20 +69,8 @@ export const siteNewsMs = ({ peerIntervalMs }: PeerInterval): number => 5 * peer
 /** The lost paths of a silent group are shown for this long, so that a short silence does not hide them. */
 export const shownPathsMs = ({ peerIntervalMs }: PeerInterval): number => 10 * peerIntervalMs;
 
-/** Returns the time after which this many reports are late. Each gets a quarter of an interval extra. */
-export const lateReportsMs = ({ peerIntervalMs }: PeerInterval, reports: number): number =>
-  1.25 * reports * peerIntervalMs;
-
 /** Returns the time in which a monitor polls a cache once over each IP family. */
 export const roundMs = ({ intervalMs }: VerdictRules, families: number): number => families * intervalMs;
-
-/**
- * Returns the age at which an observation expires. It must outlast the next poll and the hops of its news.
- *
- * @param stretch as in `EventLoopStalls`. A monitor that reads its news late must not take it for missing.
- */
-export const freshMs = (rules: VerdictRules, families: number, timeoutMs: number, stretch: number): number =>
-  families * Math.max(rules.intervalMs, timeoutMs) + timeoutMs + threeReportsMs(rules) * stretch;
 
 /** A monitor is cut off if no cache responds for longer than this: two polls, which may be slow, and a report of them. */
 export const maxSilenceMs = (rules: VerdictRules): number =>
@@ -116,27 +104,8 @@ export const waitMs = (
   ROUND_TRIPS * roundTripMs +
   Math.min(probeMs, MAX_FAR_TIMEOUTS * timeoutMs);
 
-/** A report takes a few turns of the event loop. A longer wait would keep a dead site in use, however late those are. */
-const MAX_REPORT_STRETCH = 3;
-
-/** Returns the time in which a group misses two reports, which may come through a relay. */
-export const missedReportsMs = (
-  { peerIntervalMs }: VerdictRules,
-  roundTripMs: number,
-  stretch: number,
-): number =>
-  peerIntervalMs +
-  Math.max(peerIntervalMs, Math.min(stretch, MAX_REPORT_STRETCH) * REQUEST_MS) +
-  Math.max(2 * roundTripMs, HOP_MS);
-
 /** The news of a single member may take three hops, where that of its group takes two. */
 export const missedMemberMs = (missedGroupMs: number): number => 1.6 * missedGroupMs;
-
-/** Returns how long a cache may go without its first report before deputies poll it. */
-export function firstReportMs({ groupFailoverMs, peerIntervalMs }: VerdictRules, stretch: number): number {
-  // A monitor that starts short of CPU cannot tell a dead group from one that it has not heard yet.
-  return Math.min(groupFailoverMs, 2 * peerIntervalMs) + groupFailoverMs * (stretch - 1);
-}
 
 /** A deputy needs twelve polls to measure a cache's load as well as its owner did. */
 export const measuringMs = ({ intervalMs }: VerdictRules): number => 12 * intervalMs;

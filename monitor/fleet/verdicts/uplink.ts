@@ -5,10 +5,11 @@ import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { FAMILIES } from './families.ts';
-import type { PollEnd, ReportedUplink } from './messages.ts';
-import { NEVER } from './observation.ts';
-import { hasAnswerSince, pathKey } from './observers.ts';
+import type { PollEnd } from './messages.ts';
+import { hasAnswerSince, pathKey } from './paths.ts';
 import type { Records } from './records.ts';
+import type { ReportedUplink } from './roster-rows.ts';
+import { NEVER } from './roster-rows.ts';
 import { FAR_GROUP_MS, FAR_MS, HOP_MS } from './timing.ts';
 
 interface CachegroupDistance {
@@ -28,9 +29,7 @@ export class Uplink {
   /** The other groups and sites, without those that have never been heard while their caches answer. */
   expected: readonly GroupName[] = [];
   readonly #known: Records;
-  readonly #groups = new Map<GroupName, ReportedUplink & { readonly distanceMs: number }>();
   readonly #cachegroups = new Map<CachegroupName, CachegroupDistance>();
-  readonly #everHeard = new Set<GroupName>();
   /** A cachegroup is beyond the uplink from this round trip on. */
   #farMs = FAR_MS;
 
@@ -40,51 +39,45 @@ export class Uplink {
 
   /** Forgets what has left the CDN. */
   configure(): void {
-    const { config, caches } = this.#known;
-    keepOnly(this.#groups, config.groups);
-    keepOnly(this.#cachegroups, caches.byCachegroup);
-    for (const group of this.#everHeard) if (!config.groups.has(group)) this.#everHeard.delete(group);
+    keepOnly(this.#cachegroups, this.#known.caches.byCachegroup);
     this.review();
   }
 
   /** A group that has never been heard is not running yet, unless its caches fail too: this one may then be cut off. */
   review(): void {
-    const { self, observers, config } = this.#known;
-    for (const { group } of observers.heardSince(0)) if (config.groups.has(group)) this.#everHeard.add(group);
+    const { self, roster, config } = this.#known;
     const reaches = (one: CachegroupName): boolean =>
       FAMILIES.some((family) => hasAnswerSince(self, pathKey(family, one), NEVER));
     this.expected = [...config.groups].flatMap(([group, { cachegroups }]) =>
-      this.#everHeard.has(group) || (cachegroups.length > 0 && !cachegroups.some(reaches)) ? group : [],
+      roster.group(group).heardMs > NEVER || (cachegroups.length > 0 && !cachegroups.some(reaches))
+        ? group
+        : [],
     );
     // Groups that users have put behind one uplink may be far apart, and so may the caches in their buildings.
-    const stated = [...this.#groups.values()].filter(
-      ({ name, distanceMs }) => name === config.uplink && distanceMs >= FAR_GROUP_MS,
-    );
-    this.#farMs = FAR_MS + Math.max(0, ...stated.map(({ distanceMs }) => distanceMs));
+    const stated = [...config.groups.keys()].filter((one) => roster.group(one).uplink.name === config.uplink);
+    const distances = stated.map((one) => roster.distanceTo(one) ?? 0);
+    this.#farMs = FAR_MS + Math.max(0, ...distances.filter((ms) => ms >= FAR_GROUP_MS));
   }
 
   /** What this monitor reports. */
   get own(): ReportedUplink {
-    const sharedWith = [...this.#groups.keys()].filter((group) => !this.isBeyond(group));
-    return {
-      name: this.#known.config.uplink ?? undefined,
-      sharedWith: sharedWith.length > 0 ? sharedWith : undefined,
-    };
-  }
-
-  /** @param reported null if the response does not say */
-  locateGroup(group: GroupName, distanceMs: number, reported: ReportedUplink | null): void {
-    if (this.#known.config.groups.has(group))
-      this.#groups.set(group, { ...(reported ?? this.#groups.get(group)), distanceMs });
+    const { roster, config } = this.#known;
+    const sharedWith = [...config.groups.keys()].filter(
+      (one) => roster.distanceTo(one) !== null && !this.isBeyond(one),
+    );
+    return { name: config.uplink ?? undefined, sharedWith: sharedWith.length > 0 ? sharedWith : undefined };
   }
 
   /** Returns true if a group or site has another uplink. One that has never responded may have. */
   isBeyond(group: GroupName): boolean {
-    const { uplink, sites, group: own } = this.#known.config;
-    const { name, distanceMs = Number.POSITIVE_INFINITY } = this.#groups.get(group) ?? {};
+    const { roster, config } = this.#known;
+    const { uplink, sites, group: own } = config;
+    const { name } = roster.group(group).uplink;
     if (group === own) return false;
     if (uplink !== null && name !== undefined) return name !== uplink;
-    return sites.others.size > 0 ? sites.others.has(group) : distanceMs >= FAR_GROUP_MS;
+    return sites.others.size > 0
+      ? sites.others.has(group)
+      : (roster.distanceTo(group) ?? FAR_GROUP_MS) >= FAR_GROUP_MS;
   }
 
   /** Returns how many independent faults it takes to silence these groups: one per other uplink, and per group here. */
@@ -92,7 +85,7 @@ export class Uplink {
     const seen = new Set<string>();
     let count = 0;
     for (const group of groups) {
-      const { name, sharedWith = [] } = this.#groups.get(group) ?? {};
+      const { name, sharedWith = [] } = this.#known.roster.group(group).uplink;
       const keys = [group, ...sharedWith, ...(name === undefined ? [] : [`uplink ${name}`])];
       if (!this.isBeyond(group) || !keys.some((key) => seen.has(key))) count++;
       for (const key of keys) seen.add(key);
@@ -140,9 +133,9 @@ export class Uplink {
     if (distance === undefined) return null;
     if (this.distanceOf(cachegroup) === 'far') return true;
     // A proxy may answer the handshakes. A cachegroup is then with its owner, unless it answers sooner than that could.
-    return this.#known.surroundings.ownersOf(cachegroup).some((owner) => {
-      const { distanceMs } = this.#groups.get(owner) ?? {};
-      if (distanceMs === undefined) return this.#known.config.sites.others.has(owner);
+    return this.#known.ownersOf(cachegroup).some((owner) => {
+      const distanceMs = this.#known.roster.distanceTo(owner);
+      if (distanceMs === null) return this.#known.config.sites.others.has(owner);
       return (
         this.isBeyond(owner) && (distanceMs < FAR_GROUP_MS || distance.answers.value + FAR_MS >= distanceMs)
       );

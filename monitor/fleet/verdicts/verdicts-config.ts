@@ -5,26 +5,38 @@ import {
   cdnName,
   type GroupName,
   groupName,
+  type MonitorName,
 } from '../../../common/ids.ts';
+import type { Family, PollingProtocol } from '../../../common/snapshot/polling-protocols.ts';
 import type { ObservedCache } from './address.ts';
 import { NO_SITES, type SitesConfig } from './places.ts';
-import type { ResultRules } from './poll-results.ts';
 import type { VerdictRules } from './timing.ts';
 
 export interface ProbeTarget extends Pick<ObservedCache, 'name' | 'cachegroup' | 'families'> {}
 
 interface OtherGroup {
-  readonly members: number;
+  readonly members: readonly MonitorName[];
   readonly cachegroups: readonly CachegroupName[];
+}
+
+export interface ResultRules {
+  readonly pollingProtocol: PollingProtocol;
+  /** The IP family in which this host has no address, if any. Its polls fail, which is no lost path. */
+  readonly missingFamily: Family | null;
+  readonly hasStatPolls: boolean;
 }
 
 export interface VerdictsConfig extends VerdictRules, ResultRules {
   readonly cdn: CdnName;
   readonly group: GroupName;
-  /** The number of monitors in this group. */
-  readonly members: number;
+  /** The monitors of this group. */
+  readonly members: readonly MonitorName[];
   /** The other groups that have members, and the other sites. */
   readonly groups: ReadonlyMap<GroupName, OtherGroup>;
+  /** The groups that each cachegroup is assigned to. */
+  readonly owners: ReadonlyMap<CachegroupName, readonly GroupName[]>;
+  /** The time that a starting member gets to poll its caches for the first time. */
+  readonly startTimeoutMs: number;
   /** The value of the key `uplink`. */
   readonly uplink: string | null;
   readonly sites: SitesConfig;
@@ -42,8 +54,9 @@ export interface VerdictsConfig extends VerdictRules, ResultRules {
 export const NO_CONFIG: VerdictsConfig = {
   cdn: cdnName(''),
   group: groupName(''),
-  members: 0,
+  members: [],
   groups: new Map(),
+  owners: new Map(),
   uplink: null,
   sites: NO_SITES,
   hasCachesInService: false,
@@ -56,6 +69,7 @@ export const NO_CONFIG: VerdictsConfig = {
   intervalMs: 0,
   peerIntervalMs: 0,
   longestTimeoutMs: 0,
+  startTimeoutMs: 0,
   pollingProtocol: 'both',
   missingFamily: null,
   hasStatPolls: false,

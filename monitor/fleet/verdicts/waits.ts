@@ -4,10 +4,11 @@ import type { Address } from './address.ts';
 import { DEPUTIES, haveMostDeputiesFailed, silentSinceMs } from './deputies.ts';
 import { hasPoller } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
-import { isSlow, NEVER, type Observation, type Observer } from './observation.ts';
-import { hasAnswerSince, isFailingOn } from './observers.ts';
+import { isSlow, type Observation } from './observation.ts';
+import { hasAnswerSince, isFailingOn } from './paths.ts';
+import { NEVER, type Observer } from './roster-rows.ts';
 import { type Facts, hasReliablePoll, isConclusive, isOvertaken } from './rule.ts';
-import { firstReportMs, MAX_WAIT_MS, SLOW_TICK_MS, waitMs } from './timing.ts';
+import { MAX_WAIT_MS, SLOW_TICK_MS, waitMs } from './timing.ts';
 
 /** Starts or ends the wait for other monitors, and decides whether deputies have to poll the cache. */
 export function updatePhase(known: Knowledge, address: Address, facts: Facts): void {
@@ -45,28 +46,28 @@ export function updatePhase(known: Knowledge, address: Address, facts: Facts): v
 
 /** Returns true if a cache has had no poller for too long. Otherwise it sets a review for that time. */
 function reviewReports(known: Knowledge, address: Address): boolean {
-  const { observers, silence, surroundings, config, stretch, nowMs } = known;
+  const { roster, config, pace, usualPace, nowMs } = known;
   if (config.groupFailoverMs === 0) return false;
   // Its polls have expired or its pollers are silent, which says nothing after a pause of this process.
-  let usualMs = silence.awakeMs + silence.limitMs;
+  let usualMs = roster.trustsSilenceMs;
   let endMs = usualMs;
   if (address.expectedMs !== null) {
-    const starts = surroundings.ownersOf(address.cache.cachegroup).map((one) => observers.startingMs(one));
+    const starts = known.ownersOf(address.cache.cachegroup).map((one) => roster.group(one).startingMs);
     const sinceMs = Math.max(address.expectedMs, ...starts);
     // A shortage of CPU that begins later must not stop the second opinions.
-    const patience = address.needsDeputies ? 1 : stretch;
-    [usualMs, endMs] = [sinceMs + firstReportMs(config, 1), sinceMs + firstReportMs(config, patience)];
+    const { firstReportMs } = address.needsDeputies ? usualPace : pace;
+    [usualMs, endMs] = [sinceMs + usualPace.firstReportMs, sinceMs + firstReportMs];
   } else if (address.needsDeputies) return true;
   if (nowMs < endMs) address.reviewAt(usualMs, endMs, nowMs);
   return nowMs >= endMs;
 }
 
-function waitFor(known: Knowledge, address: Address, delayMs = known.surroundings.newsDelayMs()): number {
+function waitFor(known: Knowledge, address: Address, delayMs = known.newsDelayMs): number {
   const probeMs = Math.max(
     0,
-    ...known.silence.heard().map(({ paths }) => paths.get(address.path)?.probeMs ?? 0),
+    ...known.roster.heard().map(({ paths }) => paths.get(address.path)?.probeMs ?? 0),
   );
-  return waitMs(known.config, address.cache.timeoutMs, known.contacts.roundTripMs + delayMs, probeMs);
+  return waitMs(known.config, address.cache.timeoutMs, known.roster.roundTripMs + delayMs, probeMs);
 }
 
 /**
@@ -74,7 +75,7 @@ function waitFor(known: Knowledge, address: Address, delayMs = known.surrounding
  * The last deputy gets only the usual time, or one busy monitor would delay every verdict.
  */
 function adjustWait(known: Knowledge, address: Address, sinceMs: number): void {
-  const { deputies, surroundings, nowMs } = known;
+  const { deputies, newsDelayMs, nowMs } = known;
   const { observations, path, deadlineMs } = address;
   if (haveMostDeputiesFailed(address) || haveMostProbesFailed(known, address)) {
     address.moveDeadline(Math.min(deadlineMs, sinceMs + waitFor(known, address, 0)));
@@ -84,22 +85,19 @@ function adjustWait(known: Knowledge, address: Address, sinceMs: number): void {
   const pending = deputies
     .of(address)
     .filter((one) => !isFailingOn(one, path) && !observations.some(({ observer }) => observer === one));
-  const busyMs = Math.max(
-    surroundings.newsDelayMs() > 0 ? sinceMs : NEVER,
-    ...pending.map((one) => one.busyMs),
-  );
+  const busyMs = Math.max(newsDelayMs > 0 ? sinceMs : NEVER, ...pending.map((one) => one.busyMs));
   const untilMs = Math.min(busyMs + waitFor(known, address), sinceMs + MAX_WAIT_MS);
   // Small steps let the wait end soon after its reason.
   if (untilMs > nowMs) address.moveDeadline(Math.min(untilMs, nowMs + SLOW_TICK_MS));
 }
 
 /** Returns true if a whole cachegroup fails its pollers and a few others that normally reach it, and answers none. */
-function haveMostProbesFailed({ deputies, observers }: Knowledge, address: Address): boolean {
+function haveMostProbesFailed({ deputies, paths }: Knowledge, address: Address): boolean {
   const { path } = address;
   const silentMs = silentSinceMs(address);
   if (silentMs === null) return false;
   const others = deputies.candidates(address);
-  const failed = others.filter((one) => isFailingOn(one, path) && observers.normallyReaches(one, path));
+  const failed = others.filter((one) => isFailingOn(one, path) && paths.normallyReaches(one, path));
   return failed.length >= DEPUTIES - 1 && !others.some((one) => hasAnswerSince(one, path, silentMs));
 }
 
@@ -107,7 +105,7 @@ function haveMostProbesFailed({ deputies, observers }: Knowledge, address: Addre
 export function awaitedMonitors(known: Knowledge, address: Address): readonly Observer[] {
   const [deputies, candidates] = [known.deputies.of(address), known.deputies.candidates(address)];
   const isSilent = silentSinceMs(address) !== null;
-  return known.silence.heard().filter((one) => {
+  return known.roster.heard().filter((one) => {
     if (!one.sharesPaths) return false;
     if (!candidates.includes(one)) return true;
     if (!isSilent) return deputies.includes(one);

@@ -4,10 +4,11 @@ import type { Address } from './address.ts';
 import { DEPUTIES, silentSinceMs } from './deputies.ts';
 import { hasPoller } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
-import { isAnswer, NEVER, type Observer } from './observation.ts';
-import { hasAnswerSince, isFailingOn } from './observers.ts';
+import { isAnswer } from './observation.ts';
 import type { WantedOpinion } from './opinion-queue.ts';
+import { hasAnswerSince, isFailingOn } from './paths.ts';
 import type { WantedProbe } from './probes.ts';
+import { NEVER, type Observer } from './roster-rows.ts';
 import { HOP_MS, threeReportsMs } from './timing.ts';
 
 export interface WantedOpinions {
@@ -21,7 +22,7 @@ export interface WantedOpinions {
 
 /** Returns the second opinions for this monitor's doubts, together with those that other monitors have requested. */
 export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): WantedOpinions {
-  const { self, observers, deputies, config, nowMs } = known;
+  const { self, paths, deputies, config, nowMs } = known;
   const requested = [...known.requests.wanted()];
   const wanted = [...requested];
   const probes: WantedProbe[] = [];
@@ -44,9 +45,9 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
 
     const tasks = tasksFor(known, address, silentMs);
     if (tasks.probes) probes.push({ address, sinceMs: deputies.firstSilenceMs(address) ?? NEVER });
-    const isRepeated = observers.hasReached(self, path)
+    const isRepeated = paths.hasReached(self, path)
       ? !known.leavesToOthers(self, address)
-      : !observers.hasLost(self, path);
+      : !paths.hasLost(self, path);
     // The second failure of one cache decides more than the first of another.
     const isFutile = isFailingOn(self, path) && !(isNew && own?.result === 'failed' && !own.isConfirmed);
 
@@ -72,14 +73,15 @@ function tasksFor(
   address: Address,
   silentMs: number | null,
 ): Readonly<Record<'polls' | 'probes', boolean>> {
-  const { self, deputies, stretch, nowMs } = known;
+  const { self, deputies, pace, nowMs } = known;
   const { cache, path, deadlineMs } = address;
   const isNew = nowMs < deadlineMs;
   const awaitsProbe = silentMs !== null && !hasAnswerSince(self, path, silentMs);
   // A busy monitor lets its probe stand for the cachegroup, while the failures of the pollers may still decide.
   const mayDecide = isNew && hasPoller(address) && address.decision.row !== 'unknown';
   const isPutOff =
-    address.isDownFor(self) || (stretch > 1 && awaitsProbe && mayDecide && !isPolledLocally(cache.state));
+    address.isDownFor(self) ||
+    (pace.isShortOfCpu && awaitsProbe && mayDecide && !isPolledLocally(cache.state));
   return {
     polls: !isPutOff && isDeputy(known, address),
     probes:

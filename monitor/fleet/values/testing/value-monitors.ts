@@ -9,6 +9,7 @@ import { createDataApp } from '../../../serve/http/app.ts';
 import { RequestCounters } from '../../../serve/http/request-counters.ts';
 import type { Served } from '../../../serve/served.ts';
 import { Links } from '../../links/links.ts';
+import { USUAL_PACE } from '../../verdicts/pace.ts';
 import { type CacheValues, NO_VALUES } from '../cache-values.ts';
 import { ValuesExchange } from '../values-exchange.ts';
 
@@ -99,8 +100,14 @@ export class ValueMonitors {
 
   async #add(self: string, caches: readonly CacheName[]): Promise<void> {
     const states = new Map(caches.map((cache) => [cache, stateOf(cache, null)]));
-    const links = new Links({ self: monitorName(self), userAgent: self, now: () => this.nowMs });
+    const links = new Links({
+      failuresOf: () => 0,
+      self: monitorName(self),
+      userAgent: self,
+      now: () => this.nowMs,
+    });
     const exchange = new ValuesExchange({
+      pace: () => USUAL_PACE,
       self,
       links,
       isDeveloperMonitor: false,

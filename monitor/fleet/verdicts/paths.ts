@@ -1,8 +1,8 @@
 import { type CachegroupName, cachegroupName, type GroupName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { NEVER, type Observer, type Path } from './observation.ts';
-import { FORGET_MS, HOP_MS, MAX_DELAY_MS } from './timing.ts';
+import { NEVER, type Observer, type Path } from './roster-rows.ts';
+import { HOP_MS, MAX_DELAY_MS } from './timing.ts';
 
 const NO_PATH: Path = { answeredMs: NEVER, failingMs: null, probeMs: 0 };
 
@@ -15,38 +15,15 @@ export const isFailingOn = ({ paths }: Observer, path: string): boolean => paths
 export const hasAnswerSince = (monitor: Observer, path: string, sinceMs: number): boolean =>
   !isFailingOn(monitor, path) && (monitor.paths.get(path)?.answeredMs ?? NEVER) > sinceMs;
 
-/** The monitors that this one has heard of, and the cachegroups that each of them reaches. */
-export class Observers {
-  readonly #known = new Map<string, Observer>();
+/** Knows which cachegroups each monitor reaches. */
+export class Paths {
   /** The last answer that any monitor got, per path. It outlasts the monitor, but not its group. */
   readonly #answers = new Map<string, { readonly timeMs: number; readonly group: GroupName }>();
-  readonly #startingMs = new Map<GroupName, number>();
   /** The monitors that fail on each path. A path that all reach has no entry. */
   readonly #failing = new Map<string, Set<Observer>>();
   /** The paths on which a monitor has begun to fail or to succeed: since the last `takeChanges`, and before. */
   #changes = new Map<string, Set<Observer>>();
   readonly #changedMs = new Map<string, number>();
-
-  /** Returns a monitor, and adds it if it is new. */
-  register(group: GroupName, name: string, sharesPaths = true): Observer {
-    const key = JSON.stringify([group, name, sharesPaths]);
-    const times = { heardMs: NEVER, respondedMs: NEVER, busyMs: NEVER };
-    const fresh = { group, name, sharesPaths, ...times, isStarting: false, takesOver: false };
-    return getOrCreate(this.#known, key, () => ({ ...fresh, paths: new Map() }));
-  }
-
-  /** Notes that a group is starting at this time, so that it is not taken for dead. */
-  noteStarting(group: GroupName, timeMs: number): void {
-    this.#startingMs.set(group, Math.max(timeMs, this.startingMs(group)));
-  }
-
-  startingMs(group: GroupName): number {
-    return this.#startingMs.get(group) ?? NEVER;
-  }
-
-  heardSince(sinceMs: number): Observer[] {
-    return [...this.#known.values()].filter(({ heardMs }) => heardMs >= sinceMs);
-  }
 
   /** Adds news about a monitor's path, which may be older than what is known. */
   mergePath(observer: Observer, key: string, news: Partial<Path>): void {
@@ -121,25 +98,22 @@ export class Observers {
     return [...lost].filter((cachegroup) => !reached.has(cachegroup)).sort();
   }
 
-  /** Forgets the groups and cachegroups that have left the CDN, and monitors that have been silent for long. */
+  /** Forgets the groups and cachegroups that have left the CDN, and the monitors that the roster has forgotten. */
   prune(
-    groups: { has(group: GroupName): boolean },
-    cachegroups: { has(cachegroup: CachegroupName): boolean },
-    nowMs: number,
+    roster: { readonly observers: readonly Observer[]; has(group: GroupName): boolean },
+    forgotten: readonly Observer[],
+    cachegroups: ReadonlyMap<CachegroupName, unknown>,
   ): void {
     const wanted = { has: (key: string) => cachegroups.has(cachegroupOf(key)) };
     for (const [key, { group }] of this.#answers)
-      if (!wanted.has(key) || !groups.has(group)) this.#answers.delete(key);
+      if (!wanted.has(key) || !roster.has(group)) this.#answers.delete(key);
     keepOnly(this.#failing, wanted);
     keepOnly(this.#changedMs, wanted);
-    keepOnly(this.#startingMs, groups);
-    for (const [name, observer] of this.#known) {
-      keepOnly(observer.paths, wanted);
-      if (groups.has(observer.group))
-        for (const [key, { answeredMs }] of observer.paths) this.#noteAnswer(observer, key, answeredMs);
-      if (groups.has(observer.group) && nowMs - observer.heardMs <= FORGET_MS) continue;
-      this.#known.delete(name);
+    for (const observer of forgotten)
       for (const key of observer.paths.keys()) this.#endFailure(observer, key);
+    for (const observer of roster.observers) {
+      keepOnly(observer.paths, wanted);
+      for (const [key, { answeredMs }] of observer.paths) this.#noteAnswer(observer, key, answeredMs);
     }
   }
 
