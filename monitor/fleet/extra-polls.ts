@@ -3,24 +3,22 @@ import { hasMoved } from '../../common/snapshot/cache-identity.ts';
 import { usesNetwork } from '../../common/snapshot/cache-probes.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
-import { monotonicNow, systemTimers } from '../../common/time.ts';
-import { oneStep } from '../../common/work.ts';
+import { monotonicNow } from '../../common/time.ts';
 import type { RemotePollResult } from '../api/monitor-routes.ts';
-import type { MonitorSettings } from '../config/settings.ts';
 import { LocalPolls, type PollResults } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { PollEvaluation } from '../health/verdict.ts';
-import { ShapeMemory } from '../parse/shape-memory.ts';
-import { AnswerQueue } from '../pipeline/answer-queue.ts';
-import { parseResult, responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
-import type { ConnectionOptions } from '../poll/cache-connection.ts';
+import { responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
+import {
+  type PollSettings,
+  type SinglePollConnection,
+  SinglePolls,
+  type SinglePollsOptions,
+} from '../pipeline/single-polls.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
-import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
-import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/fetch-outcome.ts';
-import type { GzipGuard } from '../poll/gzip-guard.ts';
+import type { FetchOutcome } from '../poll/fetch-outcome.ts';
 import type { PathTime } from '../poll/path-time.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
-import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
 import { answerFor } from './compat/opinion-answer.ts';
 import { FAMILIES } from './verdicts/families.ts';
 import type { ExtraPollResult } from './verdicts/messages.ts';
@@ -36,11 +34,7 @@ export interface ExtraPoll {
   readonly onRetry?: () => void;
 }
 
-export interface ExtraPollsOptions {
-  readonly userAgent: string;
-  readonly secureContext?: ConnectionOptions['secureContext'];
-  readonly gzip?: GzipGuard;
-  readonly stalls?: EventLoopStalls;
+export interface ExtraPollsOptions extends SinglePollsOptions {
   /** Returns why this monitor is cut off from the caches, or null if it is not. */
   readonly cutOffReason: () => string | null;
   /** Returns a cache of the snapshot, or undefined if there is none with this name. */
@@ -53,7 +47,7 @@ export interface ExtraPollsOptions {
 
 export interface ExtraPollsConfig {
   readonly monitoring: MonitoringConfig;
-  readonly settings: Pick<MonitorSettings, 'cachePollingProtocol' | 'httpPollingFormat' | 'maxBodyBytes'>;
+  readonly settings: PollSettings;
 }
 
 /** More concurrent polls would delay the polls of this monitor's own caches. */
@@ -92,7 +86,7 @@ interface PolledCache {
   readonly probe: Probe;
   readonly monitored: MonitoredCache;
   readonly polls: LocalPolls;
-  readonly connection: ProbeConnection;
+  readonly connection: SinglePollConnection;
   /** The start of the last poll. */
   polledMs: number;
   isRunning: boolean;
@@ -113,14 +107,14 @@ export class ExtraPolls {
   readonly #polled = new Map<string, PolledCache>();
   /** The caches that may have a second opinion in `#polled`. */
   #withOpinions = new Set<CacheName>();
-  readonly #shapes = new ShapeMemory(0);
-  readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
+  readonly #singlePolls: SinglePolls;
   readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
   #running = 0;
   #config: ExtraPollsConfig | null = null;
 
   constructor(options: ExtraPollsOptions) {
     this.#options = options;
+    this.#singlePolls = new SinglePolls(options);
   }
 
   apply(config: ExtraPollsConfig): void {
@@ -210,16 +204,9 @@ export class ExtraPolls {
     if (typeof target === 'string') return `cache "${name}" ${target}`;
     const probe = target.probes.find((one) => one.family === family);
     if (probe === undefined) return `this monitor does not poll cache "${name}" over ${family}`;
-    const { userAgent, secureContext, gzip, stalls } = this.#options;
-    const connection = connectProbe(target, probe, {
-      userAgent,
-      secureContext,
-      gzip,
-      stalls,
-      accept: settings.httpPollingFormat,
+    const connection = this.#singlePolls.connect(target, probe, settings, {
       // An older monitor does not wait longer for its opinion.
       path: purpose !== 'request' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
-      maxBodyBytes: settings.maxBodyBytes,
       keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
       idleMs: KEPT_MS,
       retriesRefusals: () => entry.retries,
@@ -246,35 +233,24 @@ export class ExtraPolls {
 
   /** Evaluates the poll like a scheduled one. The bandwidth is known from the second poll on. */
   #poll(entry: PolledCache, withinMs: number): void {
-    const { target, probe, connection, monitored, polls } = entry;
-    const startMs = systemTimers.now();
-    const totalStalledMs = (): number => this.#options.stalls?.totalAt(systemTimers.now()) ?? 0;
-    const stalledBeforeMs = totalStalledMs();
+    const { connection, monitored, polls } = entry;
     this.#running++;
     entry.isRunning = true;
     entry.polledMs = monotonicNow();
     const { promise, resolve } = Promise.withResolvers<Finished | null>();
     entry.finished = promise;
     entry.abandon = () => resolve(null);
-    const done = (outcome: FetchOutcome): void => {
-      const stalledMs = Math.max(totalStalledMs() - stalledBeforeMs, waitedMs(outcome));
-      const durationMs = Math.max(0, systemTimers.now() - attemptStartMs(outcome, startMs) - stalledMs);
-      const end = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs, stalledMs };
-      void this.#answers.add({ target, probe, ...end, outcome }, (parsed, result) =>
-        oneStep(() => {
-          // The cache was forgotten while its answer was queued.
-          if (!entry.isRunning) return;
-          this.#running--;
-          entry.isRunning = false;
-          if (parsed.kind === 'error') connection.reconnect();
-          this.#options.gzip?.record(result, parsed.kind === 'sample');
-          const poll = toParsedPoll(result, 'health', parsed);
-          const evaluation = polls.record(monitored, poll);
-          resolve(isOwnFault(result.outcome) ? null : { evaluation, result, endMs: poll.monotonicMs });
-        }),
-      );
-    };
-    connection.fetch(done, withinMs);
+    connection.poll((parsed, result) => {
+      // The cache was forgotten while its answer was queued.
+      if (!entry.isRunning) return;
+      this.#running--;
+      entry.isRunning = false;
+      if (parsed.kind === 'error') connection.reconnect();
+      this.#options.gzip?.record(result, parsed.kind === 'sample');
+      const poll = toParsedPoll(result, 'health', parsed);
+      const evaluation = polls.record(monitored, poll);
+      resolve(isOwnFault(result.outcome) ? null : { evaluation, result, endMs: poll.monotonicMs });
+    }, withinMs);
   }
 
   #forget(key: string): void {

@@ -5,7 +5,7 @@ import { Backlog } from './backlog.ts';
 import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import { EventLoopStalls } from './event-loop-stalls.ts';
-import { attemptStartMs, type FetchOutcome, waitedMs } from './fetch-outcome.ts';
+import { durationOf, type FetchOutcome, waitedMs } from './fetch-outcome.ts';
 import type { GzipGuard } from './gzip-guard.ts';
 import type { PathTime } from './path-time.ts';
 import type { MissReason, TickObserver } from './poll-counters.ts';
@@ -28,7 +28,8 @@ export interface PollResult {
   readonly outcome: FetchOutcome;
 }
 
-class FinishedPoll implements PollResult {
+/** The result of a poll that ends now. */
+export class FinishedPoll implements PollResult {
   readonly endMs = Date.now();
   readonly monotonicMs = monotonicNow();
   readonly target: PollTarget;
@@ -37,18 +38,20 @@ class FinishedPoll implements PollResult {
   readonly durationMs: number;
   readonly stalledMs: number;
 
+  /** @param stalledMs the event loop's stalls from `startMs` to `nowMs`, which are on the clock of the timers */
   constructor(
     target: PollTarget,
     probe: Probe,
     outcome: FetchOutcome,
-    durationMs: number,
+    startMs: number,
+    nowMs: number,
     stalledMs: number,
   ) {
     this.target = target;
     this.probe = probe;
     this.outcome = outcome;
-    this.durationMs = durationMs;
-    this.stalledMs = stalledMs;
+    this.stalledMs = Math.max(stalledMs, waitedMs(outcome));
+    this.durationMs = durationOf(outcome, startMs, nowMs, this.stalledMs);
   }
 }
 
@@ -211,12 +214,11 @@ export class CachePoller {
     const stalledBeforeMs = this.#stalls.totalAt(startMs);
     const done = (outcome: FetchOutcome): void => {
       const nowMs = this.#timers.now();
-      const stalledMs = Math.max(this.#stalls.totalAt(nowMs) - stalledBeforeMs, waitedMs(outcome));
-      const durationMs = Math.max(0, nowMs - attemptStartMs(outcome, startMs) - stalledMs);
+      const stalledMs = this.#stalls.totalAt(nowMs) - stalledBeforeMs;
       const { target } = polled;
       if (!keepsConnections(target, options)) closeConnections(polled);
       this.#end(polled, outcome.kind === 'answer' ? 'slow' : 'failing');
-      const result = new FinishedPoll(target, probe, outcome, durationMs, stalledMs);
+      const result = new FinishedPoll(target, probe, outcome, startMs, nowMs, stalledMs);
       polled.running = true;
       // A large body skips the backlog, where it would not count against the body budget.
       if (outcome.kind === 'answer' && outcome.body.length > SMALL_BYTES) this.#report(polled, result);

@@ -64,6 +64,14 @@ export class Answer {
 export const attemptStartMs = (outcome: FetchOutcome, pollStartMs: number): number =>
   (outcome.kind === 'answer' ? outcome.retriedMs : undefined) ?? pollStartMs;
 
+/** Returns the duration of that attempt, without the `stalledMs` for which its response may have waited. */
+export const durationOf = (
+  outcome: FetchOutcome,
+  startMs: number,
+  nowMs: number,
+  stalledMs: number,
+): number => Math.max(0, nowMs - attemptStartMs(outcome, startMs) - stalledMs);
+
 /** Returns how long an answer has waited for the service URL. That time is not the cache's `queryTime` either. */
 export const waitedMs = (outcome: FetchOutcome): number =>
   (outcome.kind === 'answer' ? outcome.waitedMs : undefined) ?? 0;

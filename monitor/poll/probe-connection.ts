@@ -2,7 +2,7 @@
 
 import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, type BodyHolder, cacheBodies } from './body-budget.ts';
-import { attemptStartMs, evictedOutcome, type FetchOutcome, type ServiceTime } from './fetch-outcome.ts';
+import { durationOf, evictedOutcome, type FetchOutcome, type ServiceTime } from './fetch-outcome.ts';
 import { type GzipGuard, mayCrashOnGzip } from './gzip-guard.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 import { aliasesOf } from './redirect.ts';
@@ -14,7 +14,7 @@ export interface ProbeConnection extends Pick<RetryingConnection, 'fetch' | 'rec
 }
 
 /** The options that the target and the probe do not give. */
-interface ProbeOptions extends Omit<RetryingConnectionOptions, 'url' | 'fqdn' | 'timeoutMs'> {
+export interface ProbeOptions extends Omit<RetryingConnectionOptions, 'url' | 'fqdn' | 'timeoutMs'> {
   /** Without it, `stats_over_http` is never asked for gzip. */
   readonly gzip?: GzipGuard | undefined;
 }
@@ -97,8 +97,7 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
       if (outcome.kind === 'failure') this.reconnectService();
       service = outcome;
       const nowMs = this.#timers.now();
-      const stalledMs = this.#stalledMs(nowMs) - stalledBeforeMs;
-      const durationMs = Math.max(0, nowMs - attemptStartMs(outcome, startMs) - stalledMs);
+      const durationMs = durationOf(outcome, startMs, nowMs, this.#stalledMs(nowMs) - stalledBeforeMs);
       if (outcome.kind === 'answer') time = { durationMs, pathMs: outcome.pathMs ?? 0 };
       const payload = this.#takeWaiting();
       if (payload !== null) done(this.#combine(payload, outcome, time, nowMs - arrivedMs));

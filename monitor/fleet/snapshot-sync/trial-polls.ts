@@ -5,28 +5,13 @@ import { changedSettings, type PollChanges } from '../../../common/snapshot/guar
 import { stopsPolls, type TrialFailure } from '../../../common/snapshot/guards/shrink-guard.ts';
 import type { MonitoringConfig } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { monotonicNow } from '../../../common/time.ts';
-import { oneStep } from '../../../common/work.ts';
-import type { MonitorSettings } from '../../config/settings.ts';
 import { interfaceList } from '../../health/vitals.ts';
 import type { ParseOutcome } from '../../parse/sample.ts';
-import { ShapeMemory } from '../../parse/shape-memory.ts';
-import { AnswerQueue } from '../../pipeline/answer-queue.ts';
-import { parseResult } from '../../pipeline/parse-poll.ts';
-import type { ConnectionOptions } from '../../poll/cache-connection.ts';
-import type { EventLoopStalls } from '../../poll/event-loop-stalls.ts';
-import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
+import { type PollSettings, SinglePolls, type SinglePollsOptions } from '../../pipeline/single-polls.ts';
 import { type PollTarget, type Probe, planTarget } from '../../poll/poll-targets.ts';
-import { connectProbe } from '../../poll/probe-connection.ts';
 
-export interface TrialPollsOptions {
-  readonly userAgent: string;
-  readonly settings: () => Pick<
-    MonitorSettings,
-    'cachePollingProtocol' | 'httpPollingFormat' | 'maxBodyBytes'
-  >;
-  readonly secureContext?: ConnectionOptions['secureContext'];
-  readonly stalls?: EventLoopStalls;
+export interface TrialPollsOptions extends Omit<SinglePollsOptions, 'gzip'> {
+  readonly settings: () => PollSettings;
   /** Adds this monitor's addresses and passwords. */
   readonly fill?: (config: MonitoringConfig) => MonitoringConfig;
 }
@@ -114,12 +99,12 @@ function resultOf(tried: readonly Tried[], { caches, polled, inForce, fresh }: P
 class TrialPolls {
   readonly #options: TrialPollsOptions;
   readonly #signal: AbortSignal;
-  readonly #shapes = new ShapeMemory(0);
-  readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
+  readonly #singlePolls: SinglePolls;
 
   constructor(options: TrialPollsOptions, signal: AbortSignal) {
     this.#options = options;
     this.#signal = signal;
+    this.#singlePolls = new SinglePolls(options);
   }
 
   /** Polls a cache over all its IP families. The result is empty if the config does not allow a poll. */
@@ -143,30 +128,17 @@ class TrialPolls {
   }
 
   async #send(target: PollTarget, probe: Probe): Promise<ParseOutcome> {
-    const { userAgent, secureContext, stalls, settings } = this.#options;
-    const { httpPollingFormat: accept, maxBodyBytes } = settings();
-    const connection = connectProbe(target, probe, {
-      userAgent,
-      secureContext,
-      stalls,
-      accept,
-      maxBodyBytes,
+    const connection = this.#singlePolls.connect(target, probe, this.#options.settings(), {
       keepAlive: false,
       retriesRefusals: () => false,
       idleMs: target.timeoutMs,
     });
     const { promise, resolve } = Promise.withResolvers<ParseOutcome>();
     const stop = (): void => resolve({ kind: 'error', reason: 'the trial has ended' });
-    const done = (outcome: FetchOutcome): void => {
-      const times = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs: 0, stalledMs: 0 };
-      void this.#answers.add({ target, probe, ...times, outcome }, (parsed) =>
-        oneStep(() => resolve(parsed)),
-      );
-    };
     // Each poll has a signal of its own, because Node.js warns about many listeners on one.
     const ended = AbortSignal.any([this.#signal]);
     ended.addEventListener('abort', stop);
-    connection.fetch(done);
+    connection.poll(resolve);
     return promise.finally(() => {
       ended.removeEventListener('abort', stop);
       connection.close();
