@@ -235,7 +235,7 @@ export class CombinedStates {
       this.#releasing.set(name, untilMs);
       this.#endHold?.(name, timeMs);
     } else this.#releasing.delete(name);
-    cache.kept = keeper && ifKept && new KeptVerdict(keeper, ifKept);
+    cache.kept = keeper === null || ifKept === null ? null : new KeptVerdict(keeper, ifKept);
     if (cache.kept === before) return false;
     this.#revision++;
     const { cause } = cache.verdict ?? DOWN;

@@ -173,7 +173,8 @@ export class ErrorOutliers {
 
 const limitOf = ({ monitored }: CombinedCache): number => monitored.protection?.maxErrorPercent ?? 0;
 
-const marginOf = (cache: CombinedCache): number => Math.min(MARGIN_PERCENT, limitOf(cache) || 100) / 100;
+const marginOf = (cache: CombinedCache): number =>
+  (limitOf(cache) === 0 ? MARGIN_PERCENT : Math.min(MARGIN_PERCENT, limitOf(cache))) / 100;
 
 /** Returns the share for which a cache is ejected, or null if it is not. */
 function ejectedShare(
@@ -194,9 +195,8 @@ const stepsWorse = (share: number, other: number): number =>
 function worstFirst<One extends Suspect | Ejection>(suspects: readonly One[]): readonly One[] {
   const worst = suspects.reduce((most, { share }) => Math.max(most, share), 0);
   const rankOf = ({ share }: One): number => stepsWorse(worst, share);
-  return suspects.toSorted(
-    (a, b) => rankOf(a) - rankOf(b) || (a.cache.monitored.name < b.cache.monitored.name ? -1 : 1),
-  );
+  const byName = (a: One, b: One): number => (a.cache.monitored.name < b.cache.monitored.name ? -1 : 1);
+  return suspects.toSorted((a, b) => (rankOf(a) === rankOf(b) ? byName(a, b) : rankOf(a) - rankOf(b)));
 }
 
 const cachegroupOf = ({ monitored }: Pick<CombinedCache, 'monitored'>): CachegroupName =>

@@ -39,7 +39,7 @@ export function verdictIfKept(
   const overloaded = [local, ...opinions].find((one) => one !== null && isOverload(one.cause));
   if (overloaded == null) return null;
   const lenient = opinions.map((one) => despiteOverload(one, monitored));
-  const kept = combine(local && despiteOverload(local, monitored), lenient, protocol);
+  const kept = combine(local === null ? null : despiteOverload(local, monitored), lenient, protocol);
   return kept?.isAvailable && !hasSameFamilies(kept, agreed) ? { ...kept, cause: overloaded.cause } : null;
 }
 

@@ -68,7 +68,7 @@ export function readPeerAnswer(body: Buffer, wallMs = 0): PeerAnswer {
     services.set(deliveryServiceId(id), readEntry('deliveryServices', id, serviceEntries[id], read));
   }
   const stays = readStays(document.raw('stays'));
-  return { caches, deliveryServices: services, ...(stays.length > 0 && { stays }) };
+  return { caches, deliveryServices: services, ...(stays.length > 0 ? { stays } : {}) };
 }
 
 function readEntry<T>(place: string, name: string, value: unknown, read: (entry: PayloadFields) => T): T {
