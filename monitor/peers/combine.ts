@@ -25,7 +25,6 @@ export function combine(
   protocol: HealthProtocol,
   reporterOf: ReporterOf = () => null,
 ): Verdict | null {
-  if (opinions.length === 0) return local;
   const known = local ?? DOWN;
   const combined =
     protocol === 'optimistic' ? optimistic(known, opinions) : pessimistic(known, opinions, reporterOf);

@@ -67,7 +67,6 @@ export class CombinedCache {
 
   /** Returns the number of availability changes in the last 15 minutes, up to 16. */
   recentChanges(nowMs: number): number {
-    if (this.changes === 0) return 0;
     return this.#changeTimes.filter((timeMs) => nowMs - timeMs < RECENT_MS).length;
   }
 
@@ -161,7 +160,7 @@ export class CombinedStates {
       change();
     } finally {
       this.#batch = null;
-      if (names.size > 0) this.#recombine([...names], timeMs);
+      this.#recombine([...names], timeMs);
     }
   }
 

@@ -84,7 +84,6 @@ export class ErrorOutliers {
     for (const cachegroup of due.values()) {
       const suspects = this.#suspectsIn(cachegroup, nowMs);
       for (const suspect of suspects) all.set(suspect.cache.monitored.name, suspect);
-      if (cachegroup.every((cache) => limitOf(cache) === 0)) continue;
       const ejections = this.#ejectionsIn(cachegroup, nowMs, wallMs);
       if (suspects.length > 0) this.#eject(suspects, ejections, cachegroup.length, wallMs);
       // An ejection needs a better cache to take the traffic.
@@ -99,8 +98,7 @@ export class ErrorOutliers {
   /** Those with caches that this monitor polls are always due. */
   #dueCachegroups(): ReadonlyMap<CachegroupName, readonly CombinedCache[]> {
     const { polledLocally } = this.#states;
-    const turns = Math.ceil((this.#caches.length - polledLocally.length) / MAX_OTHER_CACHES);
-    if (turns <= 1) return this.#cachegroups;
+    const turns = 1 + Math.floor((this.#caches.length - polledLocally.length) / MAX_OTHER_CACHES);
     const [own, turn] = [new Set(polledLocally.map(cachegroupOf)), this.#reviews++ % turns];
     return new Map([...this.#cachegroups].filter(([name], at) => at % turns === turn || own.has(name)));
   }
@@ -122,13 +120,8 @@ export class ErrorOutliers {
   }
 
   #suspectsIn(cachegroup: readonly CombinedCache[], nowMs: number): readonly Suspect[] {
-    let hasErrors = false;
-    for (const cache of cachegroup) {
-      // A cache without traffic cannot prove itself, so it starts afresh when it returns.
-      if (!cache.isAvailable) this.#states.forgetErrors(cache.monitored.name);
-      else hasErrors ||= (cache.state.errorShare ?? 0) > marginOf(cache);
-    }
-    if (!hasErrors) return [];
+    // A cache without traffic cannot prove itself, so it starts afresh when it returns.
+    for (const cache of cachegroup) if (!cache.isAvailable) this.#states.forgetErrors(cache.monitored.name);
     const measured = cachegroup
       .flatMap((cache) =>
         cache.isAvailable && cache.state.errorShare !== null

@@ -32,7 +32,7 @@ export class MinimumState {
   update(isMissed: boolean, hasOverloads: () => boolean, nowMs: number): boolean {
     const wasInForce = this.isInForce;
     if (isMissed && !wasInForce) this.#relapses = nowMs - this.#endedMs > RELAPSE_MS ? 0 : this.#relapses + 1;
-    if ((isMissed || this.isMissed) && this.#relapses >= RELAPSES) this.untilMs = nowMs + STAY_MS;
+    if (this.isMissed && this.#relapses >= RELAPSES) this.untilMs = nowMs + STAY_MS;
     // The clock was set back.
     if (this.untilMs > nowMs + 2 * STAY_MS) this.untilMs = 0;
     this.isMissed = isMissed;

@@ -119,7 +119,7 @@ export class KeptVerdict implements Keeper {
   }
 }
 
-/** Counts the caches that pass their thresholds, in each pool that has a minimum. */
+/** Counts the caches that pass their thresholds, in the CDN and in each cachegroup that has a minimum. */
 export class Minimums<Cache extends Member> {
   readonly #cachegroups = new Map<CachegroupName, Pool<Cache>>();
   readonly #cdn = new Pool<Cache>('cdn');
@@ -140,7 +140,6 @@ export class Minimums<Cache extends Member> {
 
   /** Counts caches whose verdicts have changed. Returns the caches for which a minimum begins or ends by that. */
   update(caches: readonly Cache[], nowMs: number): readonly Cache[] {
-    if (this.#cachegroups.size + this.#cdn.minimums.size === 0) return [];
     const pools = new Set<Pool<Cache>>();
     for (const cache of caches) {
       // A cache without a verdict counts as passing, or every start would miss the minimum.
@@ -171,9 +170,8 @@ export class Minimums<Cache extends Member> {
     return reviewed([...this.#cachegroups.values(), this.#cdn], nowMs);
   }
 
-  /** Returns the minimum that keeps a cache available, or null if there is none. */
-  keeperOf({ monitored, ifKept }: Cache): Keeper | null {
-    if (ifKept === null) return null;
+  /** Returns the minimum that keeps a cache available while it is overloaded, or null if there is none. */
+  keeperOf({ monitored }: Cache): Keeper | null {
     const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};
     for (const pool of this.#poolsOf(monitored)) {
       const state = pool.minimums.get(pool.scope === 'cdn' ? cdnMinPercent : minPercent);
@@ -185,8 +183,7 @@ export class Minimums<Cache extends Member> {
   #poolsOf({ status, type, server }: MonitoredCache): readonly Pool<Cache>[] {
     if (status !== 'REPORTED') return [];
     const cachegroup = this.#cachegroups.get(server.cachegroup);
-    const hasCdn = type === 'EDGE' && this.#cdn.minimums.size > 0;
-    return [...(cachegroup === undefined ? [] : [cachegroup]), ...(hasCdn ? [this.#cdn] : [])];
+    return [...(cachegroup === undefined ? [] : [cachegroup]), ...(type === 'EDGE' ? [this.#cdn] : [])];
   }
 }
 

@@ -6,10 +6,9 @@ import { finish } from '../../common/work.ts';
 import { findings } from '../api/observations-route.ts';
 import { fits } from '../api/reader.ts';
 import type { Stay } from '../api/shared-schemas.ts';
-import { type Cause, HEALTHY } from '../health/cause.ts';
+import type { Cause } from '../health/cause.ts';
 import { receivedCause } from '../health/explain.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
-import { AVAILABLE } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { readJsonObject, readLargeJsonObject } from '../parse/json-value.ts';
 import { PayloadFields } from '../parse/payload-fields.ts';
@@ -91,7 +90,6 @@ const readOpinion = (entry: PayloadFields, causeOf: (text: string) => Cause): Pe
 /** Invalid findings are ignored, because the text has the same facts. */
 function readCause(entry: PayloadFields, causeOf: (text: string) => Cause): Cause {
   const text = entry.string('status');
-  if (text === AVAILABLE) return HEALTHY;
   const sent = entry.raw('findings');
   return fits(findings, sent) ? receivedCause(text, sent) : causeOf(text);
 }

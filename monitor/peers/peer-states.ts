@@ -153,14 +153,13 @@ export class PeerStates<Name extends string> {
     const caches = [...this.#peers.values()].flatMap((peer) => {
       const before = peer.answer;
       peer.answer = revised(before, peer.name);
-      return peer.answer === before ? [] : changeOf(before, peer.answer).caches;
+      return changeOf(before, peer.answer).caches;
     });
     return { caches: [...new Set(caches)], deliveryServices: [] };
   }
 
   /** Returns the opinions of the available peers that know the cache. */
   opinions(name: CacheName): readonly PeerVerdict[] {
-    if (this.#available.length === 0) return NO_OPINIONS;
     const opinions: PeerVerdict[] = [];
     for (const { answer } of this.#available) {
       const opinion = answer.caches.get(name);
@@ -234,8 +233,6 @@ export class PeerStates<Name extends string> {
   }
 }
 
-const NO_OPINIONS: readonly PeerVerdict[] = [];
-
 const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
   name,
   answer: NO_ANSWER,
@@ -285,13 +282,11 @@ function differing<K, V>(
 ): K[] {
   const keys: K[] = [];
   if (before === now) return keys;
-  let kept = 0;
   for (const [key, value] of now) {
     const was = before.get(key);
-    if (was !== undefined) kept++;
     if (was === undefined || !same(was, value)) keys.push(key);
   }
-  if (kept < before.size) for (const key of before.keys()) if (!now.has(key)) keys.push(key);
+  for (const key of before.keys()) if (!now.has(key)) keys.push(key);
   return keys;
 }
 

@@ -72,7 +72,7 @@ export class Quorum {
       return;
     }
     // A new peer does not count as failed, or all monitors would return 503 until they have polled it.
-    if (this.#enoughSinceMs !== null && available + unpolled >= this.#rule.minimum) return;
+    if (available + unpolled >= this.#rule.minimum) return;
     // At startup there is no quorum to lose, so the first peers that respond are enough.
     if (this.#enoughSinceMs !== null) this.#wasLost = true;
     this.#enoughSinceMs = null;
