@@ -46,6 +46,12 @@ for (const protocol of ['optimistic', 'pessimistic'] as const) {
       cdn.set(['a0'], { answer: (_, family) => (family === 'ipv4' ? 'overloaded' : 'unmeasured') }).run(4);
       cdn.run(10, () => assert.deepEqual([cdn.down, cdn.flags('a1')], [['a0'], '46']));
     });
+
+    it('is served only over IPv4 if its exporter listens only there, and it has no minimum', () => {
+      const cdn = start({ minPercent: 0 });
+      cdn.set(['a0'], { answer: (_, family) => (family === 'ipv4' ? 'good' : 'unmeasured') }).run(2);
+      cdn.run(2, () => assert.equal(cdn.flags('a0'), '4'));
+    });
   });
 }
 

@@ -18,6 +18,8 @@ import { answered, answerOf, failed } from './testing/answers.ts';
 /** Wires up everything that decides availability, from polls to the combined states. */
 class TestMonitor {
   readonly events: AvailabilityEvent[] = [];
+  /** Whether the cache was disputed, for each change that the history gets. */
+  readonly disputes: boolean[] = [];
   readonly peers: PeerStates<string>;
   readonly local: CacheStates;
   readonly combined: CombinedStates;
@@ -30,6 +32,7 @@ class TestMonitor {
       deliveryServices: new DeliveryServiceStates(onEvent),
       isDistributed,
       onEvent,
+      onChange: ({ isDisputed }) => this.disputes.push(isDisputed),
     });
     this.local = new CacheStates(onEvent, (state, timeMs) => this.combined.localChanged(state, timeMs));
   }
@@ -91,6 +94,21 @@ describe('a cache that fails here', () => {
     assert.match(statusText(verdict), /another reason/, 'the text is the local one');
     monitor.local.record(goodPoll());
     assert.deepEqual(monitor.overrides(), ['edge-1: cleared; healthy locally']);
+  });
+
+  it('is reported healthy only on the peers that know it, while another has an older snapshot', () => {
+    const monitor = withPeer();
+    monitor.peer(answered('tm-b', answerOf({ 'edge-2': 'up 4' })));
+    monitor.peer(answered('tm-c', answerOf({ 'edge-1': 'up 4' })));
+    monitor.local.record(failedPoll());
+    assert.deepEqual(monitor.overrides(), ['edge-1: detected; healthy on (at least) tm-c']);
+  });
+
+  it('has a single event if no peer sees it up', () => {
+    const monitor = withPeer();
+    monitor.events.length = 0;
+    monitor.local.record(failedPoll());
+    assert.equal(monitor.events.filter(({ name }) => name === 'edge-1').length, 1);
   });
 
   it('goes down when its last peer sees it down', () => {
@@ -167,6 +185,13 @@ describe('a cache', () => {
     assert.deepEqual(monitor.overrides(), []);
   });
 
+  it('that only a peer sees down stays up, but its history shows the dispute', () => {
+    const monitor = withPeer();
+    monitor.disputes.length = 0;
+    for (const flags of ['down', 'up 4']) monitor.peer(answered('tm-b', answerOf({ 'edge-1': flags })));
+    assert.deepEqual(monitor.disputes, [true, false]);
+  });
+
   it('that is ONLINE is up, whatever peers report', () => {
     const monitor = withPeer('pessimistic');
     monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'down' })));
@@ -234,6 +259,13 @@ describe('a delivery service', () => {
     monitor.peer(answered('tm-b', answerOf({}, {})));
     assert.equal(monitor.combined.deliveryServices.isAvailable(demo), true);
     monitor.peer(answered('tm-b', answerOf({}, { demo: false })));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), false);
+  });
+
+  it('is down pessimistically if its caches fail here, although a peer reports it up', () => {
+    const monitor = withPeer('pessimistic');
+    monitor.peer(answered('tm-b', answerOf({}, { demo: true })));
+    for (const cache of ['edge-1', 'edge-2']) monitor.local.record(failedPoll({ cache }));
     assert.equal(monitor.combined.deliveryServices.isAvailable(demo), false);
   });
 

@@ -141,6 +141,17 @@ describe('health.hold.max.ms', () => {
     assert.match(cdn.status('a0'), /^REPORTED - kept available: only 5 of 8 caches .*; first overload$/);
   });
 
+  it('keeps a minimum in force while its caches are held, although they pass again', () => {
+    const cdn = start({ minPercent: 75 }).set(['a1'], { answer: 'overloaded' });
+    overloadOnce(cdn, ['a0', 'a2']).run(5, () => assert.deepEqual(cdn.down, []));
+  });
+
+  it('does not delay the drain of a cache that a minimum keeps', () => {
+    const cdn = overloadOnce(start({ minPercent: 100 })).run(1);
+    assert.deepEqual(cdn.down, []);
+    assert.deepEqual(cdn.configure(['a0'], { status: 'ADMIN_DOWN' }).down, ['a0']);
+  });
+
   for (const [monitors, protocol, hasIpv6] of [
     [1, 'optimistic', true],
     [2, 'optimistic', false],

@@ -1,11 +1,29 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { described } from '../health/findings.ts';
+import { NO_PROTECTION } from '../health/protection.ts';
+import { goodPoll } from '../health/testing/builders.ts';
+import { DOWN, type Verdict } from '../health/verdict.ts';
 import { ErrorOutliers } from './error-outliers.ts';
 import { firstOf, ProtectedCdn } from './testing/protected-cdn.ts';
 
 const outliers = ({ caches, first }: ProtectedCdn) =>
   caches.map(({ monitored }) => monitored.name).filter((name) => first.outliers.get(name) !== null);
+
+/** Hands a cache to another monitor, which reports this verdict. */
+function report({ first, nowMs }: ProtectedCdn, name: string, verdict: Verdict, errorShare = 0): void {
+  first.states.setPolledElsewhere(new Set([cacheName(name)]));
+  first.states.receive(cacheName(name), {
+    verdict,
+    errorShare,
+    from: 'apac',
+    lastPollMs: nowMs,
+    receivedMs: nowMs,
+  });
+}
+
+const DEAD = { ...DOWN, cause: described('REPORTED - connection refused') };
 
 describe('a cache with far more 5xx than its cachegroup', () => {
   it('is found without any parameter, and stays available', () => {
@@ -15,6 +33,34 @@ describe('a cache with far more 5xx than its cachegroup', () => {
     const { share, typicalShare } = cdn.first.outliers.get(cacheName('a0')) ?? {};
     assert.deepEqual([share, typicalShare], [0.5, 0.01]);
     assert.deepEqual(outliers(cdn.set(['a0'], { errorShare: 0 }).run(10)), []);
+  });
+
+  it('does not block the ejection of a milder one if its own profile has no limit', () => {
+    const cdn = new ProtectedCdn({ maxErrorPercent: 10 }).configure(['a0'], { protection: NO_PROTECTION });
+    cdn.set(['a0'], { errorShare: 1 }).set(['a1'], { errorShare: 0.3 }).run(20);
+    assert.deepEqual([outliers(cdn), cdn.down], [['a0'], ['a1']]);
+  });
+
+  it('stays found through a second without errors', () => {
+    const cdn = new ProtectedCdn({}).set(['a0'], { errorShare: 0.5 }).run(20);
+    assert.deepEqual(outliers(cdn.set(['a0'], { errorShare: 0 }).run(1)), ['a0']);
+  });
+
+  it('is forgotten when its whole cachegroup is drained', () => {
+    const cdn = new ProtectedCdn({}).set(['a0'], { errorShare: 0.5 }).run(20);
+    assert.deepEqual(outliers(cdn.configure(firstOf('a', 8), { status: 'ADMIN_DOWN' }).run(1)), []);
+  });
+
+  it('is forgotten when another monitor reports it down, with its last share', () => {
+    const cdn = new ProtectedCdn({}).set(['a0'], { errorShare: 0.5 }).run(20);
+    report(cdn, 'a0', DEAD, 0.5);
+    assert.deepEqual(outliers(cdn.run(1)), []);
+  });
+
+  it('is not compared with idle caches, which a broken origin does not affect', () => {
+    const cdn = new ProtectedCdn({}).set(firstOf('a', 8), { requestsPerSecond: 0 }).run(130);
+    cdn.set(['a0', 'a1'], { requestsPerSecond: 1000, errorShare: 0.6 });
+    assert.deepEqual(outliers(cdn.run(20)), []);
   });
 
   it('stays found between its turns, if other monitors poll thousands of caches', () => {
@@ -28,6 +74,23 @@ describe('a cache with far more 5xx than its cachegroup', () => {
     cdn.run(18, review).set(['a0'], { errorShare: 0 }).run(12, review);
     assert.match(found, /^-+x{4,}-+$/);
   });
+
+  for (const [what, polledHere, hasSnapshots] of [
+    ['that this monitor polls', 8, false],
+    ['after each snapshot', 0, true],
+  ] as const) {
+    it(`does not wait for a turn among thousands of caches, in a cachegroup ${what}`, () => {
+      const cdn = new ProtectedCdn({ cachegroups: { a: 8, b: 2501 } }).set(['a0'], { errorShare: 0.5 });
+      const { states, combined } = cdn.first;
+      const polledLocally = states.sorted.slice(0, polledHere);
+      const monitor = new ErrorOutliers({ polledLocally, eject() {}, endHold() {}, forgetErrors() {} });
+      cdn.run(14, () => {
+        monitor.review(hasSnapshots ? [...combined.sorted] : combined.sorted, cdn.nowMs, cdn.nowMs);
+        assert.equal(monitor.get(cacheName('a0')) !== null, outliers(cdn).includes(cacheName('a0')));
+      });
+      assert.deepEqual(outliers(cdn), ['a0']);
+    });
+  }
 });
 
 for (const [monitors, protocol] of [
@@ -129,6 +192,20 @@ for (const [monitors, protocol] of [
       assert.equal(cdn.runUntil('a0', false), 60);
     });
 
+    it('frees the slot of a cache that dies as it returns', () => {
+      const cdn = start().set(['a0'], { errorShare: 0.2 }).set(['a5'], { errorShare: 1 });
+      cdn.runUntil('a5', false);
+      cdn.runUntil('a5', true);
+      assert.deepEqual(cdn.set(['a5'], { answer: 'dead' }).run(3).down, ['a0', 'a5']);
+    });
+
+    it('chooses by name between similar shares, which each monitor measures a little differently', () => {
+      for (const errorShare of [0.48, 0.52]) {
+        const cdn = start().set(['a0'], { errorShare }).set(['a5'], { errorShare: 0.5 });
+        assert.deepEqual(cdn.run(20).down, ['a0']);
+      }
+    });
+
     it('chooses the worst cache, and a minimum does not keep it', () => {
       const cdn = start({ minPercent: 100 })
         .set(['a0'], { errorShare: 0.2 })
@@ -159,3 +236,36 @@ for (const answer of ['good', 'dead'] as const) {
     assert.deepEqual(cdn.set(firstOf('a', 8), { answer: 'good' }).run(3).down, ['a0']);
   });
 }
+
+it('lifts no stored ejection when a monitor starts, and the ejected cache is the first that it polls', () => {
+  const cdn = new ProtectedCdn({ maxErrorPercent: 10 }).set(['a0'], { errorShare: 1 });
+  cdn.runUntil('a0', false);
+  const { hold } = cdn.first.states.get(cacheName('a0')) ?? assert.fail();
+  const { states, outliers, combined } = cdn.restart(0);
+  states.adoptHold(cacheName('a0'), hold);
+  states.record(goodPoll({ cache: 'a0', endMs: cdn.nowMs }));
+  outliers.review(combined.sorted, cdn.nowMs, cdn.nowMs);
+  assert.deepEqual(cdn.run(3).down, ['a0']);
+});
+
+it('takes an ejected cache back without delay if its poller and the last other cache fail together', () => {
+  const cdn = new ProtectedCdn({ cachegroups: { a: 2 }, maxErrorPercent: 10 }).set(['a0'], { errorShare: 1 });
+  cdn.runUntil('a0', false);
+  cdn.first.states.setPolledElsewhere(new Set([cacheName('a0')]));
+  cdn.run(2).first.states.setPolledElsewhere(new Set());
+  assert.deepEqual(cdn.set(['a1'], { answer: 'dead' }).run(3).down, ['a1']);
+});
+
+it('counts an ejected cache while another monitor reports only that it does not answer', () => {
+  const cdn = new ProtectedCdn({ maxErrorPercent: 10 }).set(['a0', 'a1'], { errorShare: 1 });
+  cdn.runUntil('a0', false);
+  report(cdn, 'a0', DEAD);
+  assert.deepEqual(cdn.run(5).down, ['a0']);
+});
+
+it('frees the slot of a fixed cache as soon as one optimistic monitor takes it back', () => {
+  const cdn = new ProtectedCdn({ monitors: 2, maxErrorPercent: 10 });
+  cdn.set(['a0'], { errorShare: 0.2 }).set(['a5'], { errorShare: 1 }).runUntil('a5', false);
+  cdn.monitors[1]?.states.endHold(cacheName('a5'), 'errors', cdn.nowMs);
+  assert.deepEqual(cdn.set(['a5'], { errorShare: 0 }).run(5).down, ['a0']);
+});

@@ -77,6 +77,7 @@ export class ErrorOutliers {
     const isNew = caches !== this.#caches;
     if (isNew) this.#cachegroups = reportedByCachegroup(caches);
     this.#caches = caches;
+    // A snapshot may remove a suspect's whole cachegroup, so all suspects are found again.
     const due = isNew ? this.#cachegroups : this.#dueCachegroups();
     const all = new Map(
       isNew ? [] : [...this.#suspects].filter(([, { cache }]) => !due.has(cachegroupOf(cache))),
@@ -109,6 +110,7 @@ export class ErrorOutliers {
       const { state, isAvailable } = cache;
       const [known, share] = [this.#ejections.get(cache), ejectedShare(cache, wallMs)];
       if (share !== null) {
+        // Another monitor's cache is not silent, or a takeover would delay its early return.
         const isSilent = isPolledLocally(state) && !state.polls.health.isAnswering;
         const silentMs = isSilent ? nowMs : (known?.silentMs ?? Number.NEGATIVE_INFINITY);
         ejections.push({ cache, share, outMs: nowMs, silentMs });
@@ -122,6 +124,7 @@ export class ErrorOutliers {
   #suspectsIn(cachegroup: readonly CombinedCache[], nowMs: number): readonly Suspect[] {
     // A cache without traffic cannot prove itself, so it starts afresh when it returns.
     for (const cache of cachegroup) if (!cache.isAvailable) this.#states.forgetErrors(cache.monitored.name);
+    // Idle caches would lower the median, so that a broken origin singles out the busy ones.
     const measured = cachegroup
       .flatMap((cache) =>
         cache.isAvailable && cache.state.errorShare !== null
@@ -146,6 +149,7 @@ export class ErrorOutliers {
     const mildestFirst = worstFirst(ejections.filter(({ cache }) => !cache.isAvailable)).toReversed();
     const returned = ejections.filter(({ cache }) => cache.isAvailable);
     const room = Math.max(0, Math.max(1, Math.floor(MAX_EJECTED_SHARE * caches)) - mildestFirst.length);
+    // A cache without a limit is never ejected, so it must not take the slot of one that has a limit.
     const tooHigh = suspects.filter(({ cache, share }) => limitOf(cache) > 0 && 100 * share > limitOf(cache));
     for (const [index, { cache, share, typicalShare, isConfirmed }] of worstFirst(tooHigh).entries()) {
       if (!isConfirmed) continue;
@@ -174,6 +178,7 @@ function ejectedShare(
   { isAvailable, verdict, state: { hold } }: CombinedCache,
   wallMs: number,
 ): number | null {
+  // A cache that a peer keeps available takes no slot, although this monitor still holds it.
   if (isAvailable) return null;
   // The status of an ejected cache that fails may have only the error.
   const errors = findingsOf(verdict?.cause).hold?.errors ?? (isActive(hold, wallMs) ? hold.errors : null);

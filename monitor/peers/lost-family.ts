@@ -27,6 +27,7 @@ export function lostFamily(
   const isLost = (family: Family): boolean => {
     let isAnyDown = false;
     for (const state of caches) {
+      // Caches that this monitor does not poll over the family, or that are dead, would hide its loss.
       if (!hasOwnVerdict(state) || !state.monitored[family === 'ipv4' ? 'hasIpv4' : 'hasIpv6']) continue;
       const cache = combined.get(state.monitored.name);
       if (cache?.isAvailable !== true) continue;

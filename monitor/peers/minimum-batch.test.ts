@@ -33,6 +33,10 @@ it('a minimum sees no state between the changes of one batch', () => {
   const { combined, swapDeadCache, held } = cachegroup();
   combined.inBatch(swapDeadCache, 0);
   assert.deepEqual([held.isAvailable, held.changes], [false, 0]);
+  assert.deepEqual(
+    combined.sorted.map(({ isAvailable }) => isAvailable),
+    [false, true, false, true],
+  );
 });
 
 it('a held cache stays available for at most 20 s after its minimum', () => {

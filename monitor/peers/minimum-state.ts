@@ -33,7 +33,7 @@ export class MinimumState {
     const wasInForce = this.isInForce;
     if (isMissed && !wasInForce) this.#relapses = nowMs - this.#endedMs > RELAPSE_MS ? 0 : this.#relapses + 1;
     if (this.isMissed && this.#relapses >= RELAPSES) this.untilMs = nowMs + STAY_MS;
-    // The clock was set back.
+    // If the clock is set back, a stay would otherwise last that much longer.
     if (this.untilMs > nowMs + 2 * STAY_MS) this.untilMs = 0;
     this.isMissed = isMissed;
     this.isInForce = isMissed || nowMs < this.untilMs;

@@ -5,6 +5,7 @@ import { parseStatusText } from '../health/parse-status-text.ts';
 import { NO_PROTECTION } from '../health/protection.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN } from '../health/verdict.ts';
+import { answerOf } from './testing/answers.ts';
 import { firstOf, ProtectedCdn } from './testing/protected-cdn.ts';
 
 const TOO_HIGH = 'loadavg too high (30.00 > 25.00)';
@@ -78,16 +79,21 @@ for (const [monitors, protocol] of [
 }
 
 describe('a minimum', () => {
-  it('that stays after relapses outlasts a restart of every monitor, and still ends on time', () => {
-    const cdn = new ProtectedCdn({ monitors: 2, minPercent: 75 }).set(['a0'], overloaded);
-    for (let round = 0; round < 3; round++)
-      cdn.set(['a1', 'a2'], overloaded).run(2).set(['a1', 'a2'], { answer: 'good' }).run(2);
-    for (const index of [0, 1]) {
-      cdn.restart(index);
-      cdn.run(10, () => assert.deepEqual(cdn.down, []));
-    }
-    assert.equal(cdn.runUntil('a0', false), 279);
-  });
+  for (const [scope, minimum] of [
+    ['a cachegroup', { minPercent: 75 }],
+    ['the CDN', { cdnMinPercent: 75 }],
+  ] as const) {
+    it(`of ${scope} that stays after relapses outlasts a restart of every monitor, and still ends on time`, () => {
+      const cdn = new ProtectedCdn({ monitors: 2, ...minimum }).set(['a0'], overloaded);
+      for (let round = 0; round < 3; round++)
+        cdn.set(['a1', 'a2'], overloaded).run(2).set(['a1', 'a2'], { answer: 'good' }).run(2);
+      for (const index of [0, 1]) {
+        cdn.restart(index);
+        cdn.run(10, () => assert.deepEqual(cdn.down, []));
+      }
+      assert.equal(cdn.runUntil('a0', false), 279);
+    });
+  }
 
   it('counts no relapse if its end takes no cache down', () => {
     const cdn = new ProtectedCdn({ minPercent: 75 });
@@ -99,6 +105,47 @@ describe('a minimum', () => {
   it('changes nothing where it is not set', () => {
     const cdn = new ProtectedCdn({ hasIpv6: true }).set(firstOf('a', 8), overloaded).run(2);
     assert.deepEqual([cdn.down, cdn.status('a0')], [firstOf('a', 8), `REPORTED - ${TOO_HIGH}`]);
+  });
+
+  it('counts a cache as passing if only one optimistic monitor sees it overloaded', () => {
+    const cdn = new ProtectedCdn({ monitors: 2, minPercent: 75 }).set(['a2'], overloaded);
+    cdn.set(['a0', 'a1'], { answer: (monitor) => (monitor === 'tm-0' ? 'overloaded' : 'good') });
+    assert.deepEqual(cdn.run(2).down, ['a2']);
+  });
+
+  it('does not keep an overloaded IP family while enough caches pass', () => {
+    const cdn = new ProtectedCdn({ hasIpv6: true, minPercent: 75 });
+    cdn.set(['a0'], { answer: (_, family) => (family === 'ipv6' ? 'overloaded' : 'good') }).run(2);
+    cdn.run(2, () => assert.equal(cdn.flags('a0'), '4'));
+  });
+
+  it('lets a starting monitor hear of an overload before its own first poll', () => {
+    const cdn = new ProtectedCdn({ monitors: 3, minPercent: 100 });
+    const monitor = cdn.restart(0);
+    const flagsAfter = (peer: string, a0: string): string => {
+      monitor.hear(peer, answerOf({ a0 }), cdn.nowMs);
+      return cdn.flags('a0');
+    };
+    assert.deepEqual(
+      [flagsAfter('tm-1', `down: REPORTED - ${TOO_HIGH}`), flagsAfter('tm-2', 'up 4')],
+      ['', '4'],
+    );
+  });
+
+  it('shows in the history of a cache that it brings back because another one dies', () => {
+    const cdn = new ProtectedCdn({ minPercent: 80 }).set(['a0'], overloaded).run(1);
+    cdn.first.changed.length = 0;
+    cdn.set(['a1'], { answer: 'dead' }).run(1);
+    assert.deepEqual([cdn.down, cdn.first.changed], [['a1'], ['a1', 'a0']]);
+  });
+
+  it('does not keep a cache that a pessimistic peer reports down, but with an IP family up', () => {
+    const cdn = new ProtectedCdn({ monitors: 2, protocol: 'pessimistic', minPercent: 100 });
+    cdn
+      .set(['a0'], overloaded)
+      .run(1)
+      .first.hear('tm-1', answerOf({ a0: 'down 4' }), cdn.nowMs);
+    assert.equal(cdn.first.combined.get(cacheName('a0'))?.isAvailable, false);
   });
 
   it('counts dead caches against the cachegroup, and ONLINE ones not at all', () => {
@@ -178,5 +225,6 @@ describe('a minimum', () => {
     ]);
     cdn.first.hear('tm-1', { caches, deliveryServices: new Map() }, cdn.nowMs);
     assert.deepEqual([cdn.flags('a0'), cdn.flags('a1')], ['4', '']);
+    assert.match(cdn.status('a0'), /kept available: .*maximum bandwidth exceeded$/);
   });
 });

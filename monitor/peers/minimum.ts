@@ -35,11 +35,13 @@ export function verdictIfKept(
   protocol: HealthProtocol,
 ): Verdict | null {
   const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};
+  // A drained cache may still have a hold as its cause, which would keep it available.
   if (minPercent + cdnMinPercent === 0 || monitored.status !== 'REPORTED' || agreed === null) return null;
   const overloaded = [local, ...opinions].find((one) => one !== null && isOverload(one.cause));
   if (overloaded == null) return null;
   const lenient = opinions.map((one) => despiteOverload(one, monitored));
   const kept = combine(local === null ? null : despiteOverload(local, monitored), lenient, protocol);
+  // An overload that an optimistic peer overrides changes nothing, so it must not count against the minimum.
   return kept?.isAvailable && !hasSameFamilies(kept, agreed) ? { ...kept, cause: overloaded.cause } : null;
 }
 

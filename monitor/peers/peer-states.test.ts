@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { UNMEASURED } from '../health/status-text.ts';
 import { DISTRIBUTED_PEERS, PEERS, type PeerKind, PeerStates } from './peer-states.ts';
 import { answered, answerOf, failed, opinion } from './testing/answers.ts';
 
@@ -73,6 +74,29 @@ describe('a peer', () => {
     assert.equal(peers.get('tm-b')?.error, 'refused');
   });
 
+  it('keeps the error of its last poll, however old that is', () => {
+    const { peers } = watched();
+    peers.record(failed('tm-b'));
+    peers.expire(STALE_MS, 0);
+    assert.deepEqual(
+      peers.sorted.map(({ error }) => error),
+      ['refused', null],
+    );
+  });
+
+  it('is shown as unreadable if it responds with an error page, but not if it is down', () => {
+    const { peers } = watched();
+    peers.record({
+      ...failed('tm-b'),
+      outcome: { kind: 'error', reason: 'invalid JSON', isUnreadable: true },
+    });
+    peers.record(failed('tm-c'));
+    assert.deepEqual(
+      peers.sorted.map(({ isUnreadable }) => isUnreadable),
+      [true, false],
+    );
+  });
+
   it('does not count when its last result is too old', () => {
     const { peers, drainEvents } = watched();
     peers.record(answered('tm-b', answerOf({ 'edge-1': 'up 4' }), 1000));
@@ -103,6 +127,51 @@ describe('a peer', () => {
     for (let second = 705; second < 900; second += 5) report(second, null);
     assert.equal(peers.opinions(edge1).length, 1, 'an old Traffic Monitor does not report poll times');
   });
+
+  it('that sends reports but has stopped polling has its caches recombined without it', () => {
+    const { peers } = watched();
+    peers.apply(['tm-b'], STALE_MS, 60_000);
+    const answer = { ...answerOf({}), caches: new Map([[edge1, opinion('up 4', null)]]), lastPollMs: 42 };
+    const changedAt = (endMs: number) => peers.record(answered('tm-b', answer, endMs)).caches;
+    assert.deepEqual([0, 59_999, 60_000].map(changedAt), [[edge1], [], [edge1]]);
+    assert.deepEqual(peers.opinions(edge1), []);
+  });
+
+  it('that reports no new verdicts costs no work per cache', (context) => {
+    const { peers } = watched();
+    const answer = answerOf({ 'edge-1': 'up 4' });
+    peers.record(answered('tm-b', answer));
+    const { mock: lookups } = context.mock.method(answer.caches, 'get');
+    peers.record(answered('tm-b', { ...answer }));
+    assert.equal(lookups.callCount(), 0);
+  });
+
+  const TOO_HIGH = 'REPORTED - loadavg too high (30.00 > 25.00)';
+  for (const [what, before, now, isChanged] of [
+    ['comes back over IPv4', 'up 6', 'up 4 6', true],
+    ['goes down with the same IP families and text', 'up 4', 'down 4', true],
+    [
+      'is overloaded over IPv6, and then unmeasured',
+      `up 4: ${TOO_HIGH}`,
+      `up 4: REPORTED - ${UNMEASURED}x`,
+      true,
+    ],
+    [
+      'has another error over IPv6 with each poll',
+      'up 4: REPORTED - refused',
+      'up 4: REPORTED - timed out',
+      false,
+    ],
+  ] as const) {
+    it(`${isChanged ? 'changes' : 'does not change'} a cache that ${what}`, () => {
+      const { peers } = watched();
+      peers.record(answered('tm-b', answerOf({ 'edge-1': before })));
+      assert.deepEqual(
+        peers.record(answered('tm-b', answerOf({ 'edge-1': now }))).caches,
+        isChanged ? [edge1] : [],
+      );
+    });
+  }
 
   it('is forgotten as soon as the config does not name it (D48), and late answers are ignored', () => {
     const { peers, drainEvents } = watched();
@@ -140,4 +209,18 @@ it('a group of peers has events like one peer', () => {
   peers.record(answered('far', answerOf({})));
   assert.equal(events[0]?.type, 'DISTRIBUTED_PEER');
   assert.deepEqual(drainEvents(), ['far: Distributed peer group is reachable']);
+});
+
+it("a group's report is stored without building the verdicts of all its caches", () => {
+  const { peers } = watched(['far'], DISTRIBUTED_PEERS);
+  let builds = 0;
+  const answer = {
+    deliveryServices: new Map(),
+    get caches() {
+      builds++;
+      return new Map();
+    },
+  };
+  peers.store(answered('far', answer));
+  assert.deepEqual([namesOf(peers.available), builds], [['far'], 0]);
 });

@@ -137,6 +137,7 @@ export class PeerStates<Name extends string> {
     const change = { caches: new Set<CacheName>(), deliveryServices: new Set<DeliveryServiceId>() };
     for (const peer of this.#peers.values()) {
       const ageMs = monotonicNowMs - peer.monotonicMs;
+      // A failed peer keeps its error, which says more than its age.
       if (!peer.isAvailable || ageMs < this.#staleAfterMs) continue;
       const before = peer.answer;
       peer.answer = NO_ANSWER;
@@ -197,6 +198,7 @@ export class PeerStates<Name extends string> {
    * otherwise keep dead caches up forever (D154).
    */
   #idleReason(peer: KnownPeer<Name>, answer: PeerAnswer): string | null {
+    // The verdicts in a group's report are built when they are read, which takes work for every cache.
     if (this.#idleAfterMs === Number.POSITIVE_INFINITY) return null;
     const checksum = pollChecksumOf(answer);
     if (checksum === 0 || checksum !== peer.checksum) {
@@ -281,6 +283,7 @@ function differing<K, V>(
   same: (a: V, b: V) => boolean,
 ): K[] {
   const keys: K[] = [];
+  // Most reports of a member repeat its last verdicts, and must cost no work per cache.
   if (before === now) return keys;
   for (const [key, value] of now) {
     const was = before.get(key);

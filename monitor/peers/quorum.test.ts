@@ -51,6 +51,13 @@ describe('the quorum', () => {
     assert.equal(isLost(quorum, 2000), true);
   });
 
+  it('holds when a third monitor is added while the second one is down', () => {
+    const quorum = quorumOf(1);
+    quorum.observe(0, 1, 0);
+    quorum.observe(0, 2, 1000, 1);
+    assert.equal(quorum.problem(1000), null);
+  });
+
   it('is reached as soon as enough peers have answered once', () => {
     const quorum = quorumOf(2);
     for (const available of [0, 1]) {

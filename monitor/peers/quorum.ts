@@ -67,6 +67,7 @@ export class Quorum {
   #updateCounts(available: number, peers: number, nowMs: number, unpolled: number): void {
     this.#available = available;
     this.#peers = peers;
+    // A disabled quorum counts as held, so that adding a third monitor causes no 503.
     if (!this.#isEnabled || available >= this.#rule.minimum) {
       this.#enoughSinceMs ??= nowMs;
       return;

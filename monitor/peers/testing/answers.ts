@@ -5,7 +5,7 @@ import type { PolledPeer } from '../peer-states.ts';
 
 /** Builds an opinion from flags and an optional status text: `up 4`, `up 4 6`, `down`, `down 6: REPORTED - gone`. */
 export function opinion(text: string, lastPollMs: number | null = 1000): PeerVerdict {
-  const [flags = '', status = 'REPORTED - available'] = text.split(': ');
+  const [flags = '', status = 'REPORTED - available'] = text.split(/: (.*)/);
   return {
     isAvailable: flags.startsWith('up'),
     ipv4Available: flags.includes('4'),

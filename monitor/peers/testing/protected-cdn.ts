@@ -66,6 +66,8 @@ export class TestCache {
 export class TestMonitor {
   readonly name: MonitorName;
   readonly events: string[] = [];
+  /** The caches whose changes the history has got. */
+  readonly changed: string[] = [];
   readonly peers = new PeerStates<MonitorName>(PEERS, () => {});
   readonly states: CacheStates;
   readonly combined: CombinedStates;
@@ -89,6 +91,7 @@ export class TestMonitor {
       peers: this.peers,
       deliveryServices,
       isDistributed: false,
+      onChange: ({ monitored }) => this.changed.push(monitored.name),
       endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
       onEvent,
     });
