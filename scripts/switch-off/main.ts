@@ -22,6 +22,7 @@ const { values: options, positionals } = parseArgs({
   options: {
     tests: { type: 'string', multiple: true },
     long: { type: 'boolean', default: false },
+    types: { type: 'boolean', default: false },
     again: { type: 'boolean', default: false },
     results: { type: 'string', default: path.join(projectRoot, 'node_modules/.switch-off.jsonl') },
   },
@@ -40,16 +41,13 @@ const testFiles = (options.tests ?? TESTS).flatMap((glob) =>
   ),
 );
 
-/** The test that has noticed each condition, keyed by the condition's key. Later lines of the file win. */
-const saved = new Map<string, string | null>(
-  fs.existsSync(options.results)
-    ? fs
-        .readFileSync(options.results, 'utf8')
-        .split('\n')
-        .filter(Boolean)
-        .map((line) => JSON.parse(line))
-    : [],
-);
+/** Returns the test that has noticed each condition. Later lines win, and other runs may append theirs at any time. */
+function readResults(): Map<string, string | null> {
+  const text = fs.existsSync(options.results) ? fs.readFileSync(options.results, 'utf8') : '';
+  return new Map(text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)])));
+}
+
+let saved = readResults();
 
 function save({ key }: Condition, by: string | null): void {
   saved.set(key, by);
@@ -74,7 +72,10 @@ async function measure(names: readonly string[]): Promise<Test[]> {
   for (const name of names) {
     const { hasPassed, durationMs, reached } = await runner.run({ test: name, off: [] }, MAX_TEST_MS);
     if (hasPassed) tests.push({ name, durationMs, reached: reached.flatMap((id) => conditions[id] ?? []) });
-    else console.error(`fails with all conditions on: ${name}`);
+    else {
+      console.error(`fails with all conditions on: ${name}`);
+      process.exitCode = 1;
+    }
   }
   return tests.sort((a, b) => a.durationMs - b.durationMs);
 }
@@ -106,8 +107,12 @@ async function checkAgain(names: readonly string[]): Promise<void> {
 
 async function searchWith(names: readonly string[]): Promise<void> {
   for (const test of await measure(names)) {
+    saved = readResults();
     const left = unnoticed(test.reached);
-    if (left.length > 0) console.error(`${unnoticed(conditions).length} left before ${test.name}`);
+    if (left.length > 0)
+      console.error(
+        `${unnoticed(conditions).length} left before ${test.name} (${Math.round(test.durationMs)} ms)`,
+      );
     // Neighbours go into different pools, because one often covers for the other.
     const pools = Math.ceil(left.length / POOL);
     for (const pool of Map.groupBy(left, (_, index) => index % pools).values()) await search(test, pool);
@@ -127,7 +132,7 @@ function printResults(): void {
 const tests = await runner.start();
 if (options.again) await checkAgain(tests);
 if (unnoticed(conditions).length > 0) await searchWith(tests);
-if (options.tests === undefined)
+if (options.tests === undefined || options.types)
   for (const one of copy.neededByTypes(unnoticed(conditions))) save(one, TYPE_CHECKER);
 printResults();
 runner.stop();

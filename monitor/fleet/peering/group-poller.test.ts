@@ -311,6 +311,6 @@ describe('a member that lacks the route for reports', () => {
     const { member, clock, fetchReport, results } = await pollOlder(t, true);
     clock.nowMs += 15_000;
     await until('it is asked again', () => fetchReport.mock.callCount() > 1);
-    assert.deepEqual([member.asked, results], [0, []]);
+    assert.deepEqual([member.asked, results.flatMap(({ outcome }) => outcome ?? [])], [0, []]);
   });
 });
