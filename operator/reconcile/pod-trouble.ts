@@ -6,7 +6,8 @@ import { type ContainerStatus, isReady, type PodObject } from '../kube/kinds.ts'
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { groupObjectName } from '../resources/names.ts';
 import type { OperatorContext } from './operator-context.ts';
-import { isRollingOut, type RunningPods } from './running-pods.ts';
+import { isRollingOut } from './rollout-phase.ts';
+import type { RunningPods } from './running-pods.ts';
 
 /** What keeps a pod from starting. `no-node` may pass by itself, when an autoscaler adds a node. */
 export type Blocker = 'error' | 'no-node';

@@ -38,6 +38,10 @@ export interface ResolvedGroup {
   readonly assignment: Pick<GroupFacts, 'strategy' | 'claims' | 'excludes' | 'redundancy' | 'times'>;
 }
 
+/** Returns true if the operator writes none of the objects of a group. */
+export const isLeftAlone = (group: ResolvedGroup): boolean =>
+  group.state === 'paused' || group.isForegroundDeleted;
+
 const SECOND_MS = 1000;
 /** The same default as that of a Deployment. */
 const PROGRESS_DEADLINE_SECONDS = 600;

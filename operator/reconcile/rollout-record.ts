@@ -13,10 +13,14 @@ export type Templates = Pick<Wire<V1StatefulSetSpec>, 'template' | 'volumeClaimT
 
 /** Stored in clusters, so later releases must read it. */
 export interface RolloutRecord {
-  readonly lastGood: Templates;
+  /** Missing if pods are replaced before the template has ever changed, or before it has ever run. */
+  readonly lastGood?: Templates;
   /** The hash of the template that the spec asks for. */
   readonly wanted: string;
-  /** The members that are getting the wanted template right now → the uid of their old pod, if any. */
+  /**
+   * The members that are getting the wanted template → the uid of their old pod, if any. In a pending rollout, a member
+   * is listed until its new pod exists, and otherwise until that works.
+   */
   readonly replacing: Readonly<Record<string, string>>;
   /** A working monitor of the wanted template covers for these members. */
   readonly isCovered: boolean;
@@ -25,7 +29,7 @@ export interface RolloutRecord {
 const KEY = 'rollout.json';
 
 const outline = Type.Object({
-  lastGood: Type.Object({ template: Type.Object({ spec: Type.Object({}) }) }),
+  lastGood: Type.Optional(Type.Object({ template: Type.Object({ spec: Type.Object({}) }) })),
   wanted: Type.String(),
   replacing: Type.Record(Type.String(), Type.String()),
   isCovered: Type.Boolean(),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, test } from 'node:test';
-import { countUpToDate, isRollingOut, monitorsNow, surplusWaitsFor } from './running-pods.ts';
+import { isRollingOut } from './rollout-phase.ts';
+import { countUpToDate, monitorsNow, surplusWaitsFor } from './running-pods.ts';
 import { podsOfGroup } from './testing/pods-of-group.ts';
 
 test('pods are being replaced while one is outdated, or while Kubernetes has not seen the change', () => {

@@ -20,7 +20,7 @@ export interface RunningPods {
   readonly pods: readonly Stored<PodObject>[];
   /** The group's ServiceAccount, if it exists. */
   readonly account?: Stored<KubeObject> | undefined;
-  /** Undefined until the first change of a template that runs. */
+  /** Undefined until the first rollout. */
   readonly record?: RolloutRecord | undefined;
 }
 
@@ -60,12 +60,10 @@ export const isObserved = ({ metadata, status }: StatefulSetFacts): boolean =>
   (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
 
 /** Returns the record of a rollout whose template is not accepted yet, or null. */
-export const pendingRollout = ({ record }: Pick<RunningPods, 'record'>): RolloutRecord | null =>
-  record === undefined || record.wanted === templateHashOf(record.lastGood.template) ? null : record;
-
-/** Returns true while a pending rollout gives a pod the wanted template. */
-export const isReplacing = (running: RunningPods): boolean =>
-  Object.keys(pendingRollout(running)?.replacing ?? {}).length > 0;
+export const pendingRollout = ({ record }: RunningPods): Required<RolloutRecord> | null =>
+  record?.lastGood === undefined || record.wanted === templateHashOf(record.lastGood.template)
+    ? null
+    : (record as Required<RolloutRecord>);
 
 /** Returns true if a pod has the template that a pending rollout falls back on. */
 export function isLastGood(pod: PodObject, running: RunningPods): boolean {
@@ -100,13 +98,6 @@ export function absentMembers({ live, pods }: RunningPods): string[] {
 export function hasStaleToken({ metadata, spec }: Stored<PodObject>, { account }: RunningPods): boolean {
   if (account === undefined || spec?.serviceAccountName !== account.metadata.name) return false;
   return Date.parse(metadata.creationTimestamp ?? '') < Date.parse(account.metadata.creationTimestamp ?? '');
-}
-
-/** Returns true if pods still have to be replaced after a change. */
-export function isRollingOut(running: RunningPods): boolean {
-  const { live, pods } = running;
-  if (pendingRollout(running) !== null) return true;
-  return live !== undefined && (!isObserved(live) || pods.some((pod) => isOutdated(pod, running)));
 }
 
 /** Returns the number of pods that do not have to be replaced. */

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { monitorName } from '../../common/ids.ts';
+import { GROUPS } from '../kube/kinds.ts';
 import type { LeaseReport } from '../leases/lease-report.ts';
 import { RETIRED_ANNOTATION } from '../resources/names.ts';
 import { LASTING_MS } from './rollout/reach-gaps.ts';
-import { groupsOnFake } from './testing/groups-on-fake.ts';
+import { groupsOnFake, pathOf } from './testing/groups-on-fake.ts';
 import { refusedReport, reportWith } from './testing/lease-reports.ts';
 import type { PodState } from './testing/pods-of-group.ts';
 
@@ -90,6 +92,46 @@ describe('a rollout whose new monitor reaches less', () => {
     restart();
     await after(1, 'b', 'a', 'b');
     assert.deepEqual([resultOf('a')?.wait?.stalledReason, evicted()], ['ReachesLess', []]);
+  });
+
+  it('spares the other groups while another problem hides the stall from the condition', async (t) => {
+    const { monitor, after, evicted, want, restart } = await running(t, { a: 1, b: 1 });
+    monitor('tm-a-0', 'ready', noLogin);
+    monitor('tm-b-0', 'old, ready');
+    const cause = { monitor: monitorName('tm-a-0'), subject: 'source', size: 2, message: 'no login' };
+    const stall = { reason: 'ReachesLess', change: 'new', ...cause } as const;
+    want('a', { replicas: 1 }, { conditions: { Stalled: 'ApplyFailed' }, stall });
+    restart();
+    await after(1, 'b', 'a', 'b');
+    assert.deepEqual(evicted(), []);
+  });
+
+  it('leaves no stall to a new group of the same name', async (t) => {
+    const { monitor, after, want, resultOf, server } = await running(t, { a: 2 });
+    monitor('tm-a-0', 'old, ready');
+    monitor('tm-a-1', 'ready', noLogin);
+    await after(1, 'a');
+    await after(LASTING_MS, 'a');
+    assert.ok(resultOf('a')?.stall);
+    server.objects.remove(pathOf(GROUPS), 'a');
+    want('a', { replicas: 2 });
+    await after(1, 'a');
+    assert.equal(resultOf('a')?.stall, null);
+  });
+});
+
+describe('a restart of groups with one monitor', () => {
+  it('waits for the first new monitor under a new operator too', async (t) => {
+    const { monitor, after, evicted, restart } = await running(t, { a: 1, b: 1 });
+    for (const name of ['tm-a-0', 'tm-b-0']) monitor(name, 'old, waiting');
+    await after(1, 'a', 'b');
+    monitor('tm-a-0', 'starting');
+    restart();
+    await after(1, 'b', 'a', 'b');
+    assert.deepEqual(evicted(), ['tm-a-0']);
+    monitor('tm-a-0', 'ready');
+    await after(1, 'a', 'b');
+    assert.deepEqual(evicted(), ['tm-a-0', 'tm-b-0']);
   });
 });
 

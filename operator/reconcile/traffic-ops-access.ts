@@ -86,7 +86,7 @@ export function filesInUse(
   place: Place,
 ): Required<Pick<InUse, 'oldFiles' | 'cdnConfigMaps'>> {
   const { live, pods, record } = runningPods(cluster, place);
-  const templates = [(live as Wire<V1StatefulSet> | undefined)?.spec?.template, record?.lastGood.template];
+  const templates = [(live as Wire<V1StatefulSet> | undefined)?.spec?.template, record?.lastGood?.template];
   const readers = [...pods, ...templates].filter((reader) => reader !== undefined);
   const oldFiles = Object.entries(CFG_ANNOTATIONS).flatMap(([file, annotation]) => {
     const text = configMapOf(cluster, place)?.data?.[file];

@@ -135,11 +135,16 @@ async function running(t: TestContext, ...states: readonly PodState[]) {
   await ground.reconcile('a');
   ground.see('a');
   for (const [ordinal, state] of states.entries()) ground.pod(`tm-a-${ordinal}`, state);
-  return ground;
+  /** The operator evicts a pod only in the reconcile after the one that records it. */
+  const advance = async (group: string) => {
+    await ground.reconcile(group);
+    await ground.reconcile(group);
+  };
+  return { ...ground, advance };
 }
 
 test('a change is written immediately, also while a monitor is down; its pods follow one by one', async (t) => {
-  const { reconcile, want, pod, see, imageOf, evicted, waitOf } = await running(t, 'ready', 'ready');
+  const { reconcile, advance, want, pod, see, imageOf, evicted, waitOf } = await running(t, 'ready', 'ready');
   want('a', { image: 'tm:2' });
   await reconcile('a');
   assert.equal(imageOf('a'), 'tm:2');
@@ -150,13 +155,13 @@ test('a change is written immediately, also while a monitor is down; its pods fo
   assert.deepEqual(evicted(), []);
   assert.equal(waitOf('a'), 'the operator replaces the next pod when tm-a-0 serves again');
   pod('tm-a-0', 'ready');
-  await reconcile('a');
+  await advance('a');
   assert.deepEqual(evicted(), ['tm-a-1']);
   assert.equal(waitOf('a'), 'its pods are being replaced one by one');
 });
 
 test('no pod is replaced until the watch has reported the latest change of the StatefulSet', async (t) => {
-  const { server, reconcile, want, see, imageOf, evicted } = await running(t, 'ready', 'old, ready');
+  const { server, reconcile, advance, want, see, imageOf, evicted } = await running(t, 'ready', 'old, ready');
   const { onEvent } = server.objects;
   server.objects.onEvent = () => {};
   want('a', { image: 'tm:2' });
@@ -166,28 +171,48 @@ test('no pod is replaced until the watch has reported the latest change of the S
   assert.deepEqual([imageOf('a'), evicted()], ['tm:2', []]);
   server.objects.onEvent = onEvent;
   see('a');
-  await reconcile('a');
+  await advance('a');
   assert.deepEqual(evicted(), ['tm-a-1']);
 });
 
+test('pods do not go twice, nor two at a time, before the watch reports the end of the first', async (t) => {
+  const { advance, evicted, waitOf } = await running(t, 'old, ready', 'old, ready');
+  await advance('a');
+  await advance('a');
+  assert.deepEqual(evicted(), ['tm-a-1']);
+  assert.match(waitOf('a') ?? '', /when tm-a-1 \(its pod is being deleted .* serves again$/);
+});
+
+test('pods are being replaced until the last new one serves, also under a new operator', async (t) => {
+  const { advance, pod, restart, waitOf } = await running(t, 'old');
+  await advance('a');
+  pod('tm-a-0', 'starting');
+  restart();
+  await advance('a');
+  assert.equal(waitOf('a'), 'its pods are being replaced one by one');
+  pod('tm-a-0', 'ready');
+  await advance('a');
+  assert.equal(waitOf('a'), null);
+});
+
 test('a disruption budget delays the replacement, which is no error', async (t) => {
-  const { server, reconcile, waitOf } = await running(t, 'ready', 'old, ready');
+  const { server, advance, waitOf } = await running(t, 'ready', 'old, ready');
   server.fault = ({ path }) =>
     path.endsWith('/eviction')
       ? { kind: 'status', code: 429, reason: 'TooManyRequests', message: "it would violate the pod's budget" }
       : null;
-  await reconcile('a');
+  await advance('a');
   assert.match(waitOf('a') ?? '', /^cannot evict pod tm-a-1 yet, so it keeps running; .*budget$/);
   server.fault = () => null;
-  await reconcile('a');
+  await advance('a');
   assert.equal(waitOf('a'), 'its pods are being replaced one by one');
 });
 
 test('without the right to replace pods they stay, and the error names the right', async (t) => {
-  const { server, reconcile } = await running(t, 'ready', 'old, ready');
+  const { server, advance } = await running(t, 'ready', 'old, ready');
   server.fault = ({ path }) =>
     path.endsWith('/eviction') ? { kind: 'status', code: 403, reason: 'Forbidden', message: 'no' } : null;
-  await assert.rejects(reconcile('a'), /add the permission to create pods\/eviction to its Role/);
+  await assert.rejects(advance('a'), /add the permission to create pods\/eviction to its Role/);
 });
 
 test('a surplus monitor that has to stay keeps its permissions', async (t) => {
@@ -205,7 +230,7 @@ test('a surplus monitor that has to stay keeps its permissions', async (t) => {
 });
 
 test('a surplus monitor stays, with its permissions, until a change of the others is done', async (t) => {
-  const { reconcile, want, pod, see, replicasOf, imageOf, evicted, storeOf } = await running(
+  const { reconcile, advance, want, pod, see, replicasOf, imageOf, evicted, storeOf } = await running(
     t,
     'ready',
     'ready',
@@ -216,7 +241,7 @@ test('a surplus monitor stays, with its permissions, until a change of the other
   assert.match(JSON.stringify(storeOf('Role').get('cdn/tm-a')), /"tm-a-1"/);
   see('a');
   for (const name of ['tm-a-0', 'tm-a-1']) pod(name, 'old, ready');
-  await reconcile('a');
+  await advance('a');
   assert.deepEqual([evicted(), replicasOf('a')], [['tm-a-0'], 2]);
   pod('tm-a-0', 'ready');
   await reconcile('a');

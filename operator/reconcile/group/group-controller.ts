@@ -19,7 +19,7 @@ import { FINALIZER, setFinalizer, unsetFinalizer } from '../finalizer.ts';
 import { findLeftover, refuseLeaseOfFormerPod } from '../leftovers.ts';
 import { groupOf, listGroups, type OperatorContext, queueStatusUpdate } from '../operator-context.ts';
 import { isDropped } from '../release-lists.ts';
-import { type ResolvedGroup, specVersion } from '../resolve-group.ts';
+import { isLeftAlone, type ResolvedGroup, specVersion } from '../resolve-group.ts';
 import { ReachChecks } from '../rollout/reach-checks.ts';
 import { Rollouts, UnseenWrite } from '../rollout/rollouts.ts';
 import { monitorsNow, runningPods } from '../running-pods.ts';
@@ -90,9 +90,8 @@ export class GroupController {
     if (removal === true) return this.#write(group, signal, () => this.#remove(resource, group, signal));
     if (isRetired(resource) && this.#lacksSuccessors(group))
       return this.#write(group, signal, () => this.#reinstate(resource, signal));
-    const isLeftAlone = group.state === 'paused' || group.isForegroundDeleted;
-    const failures = isLeftAlone
-      ? []
+    const failures = isLeftAlone(group)
+      ? await runSteps(signal, [() => this.#rollouts.leave(group, signal)])
       : await this.#applyAll(resource, group, view, signal).catch((error: unknown) => [error]);
     const wait = [removal, ...failures].find((error) => error instanceof WaitError) ?? null;
     const errors = failures.filter((error) => !isBehind(error) && !(error instanceof WaitError));

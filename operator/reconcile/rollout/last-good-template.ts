@@ -8,12 +8,12 @@ import type { Wire } from '../../api/wire.ts';
 import { isReady, type PodObject } from '../../kube/kinds.ts';
 import { templateHashOf } from '../../resources/names.ts';
 import { hasMonitor } from '../pod-trouble.ts';
+import { phaseOf, reachesLess, type StoredRollout } from '../rollout-phase.ts';
 import type { RolloutRecord, Templates } from '../rollout-record.ts';
 import {
   absentMembers,
   isLastGood,
   isOutdated,
-  isReplacing,
   isServing,
   pendingRollout,
   type RunningPods,
@@ -46,26 +46,24 @@ function withoutRestart({ template, ...claims }: Templates): Templates {
   return { ...claims, template: { ...template, metadata: { labels, annotations } } };
 }
 
-/** Returns the record for these wanted templates. A group has none until a template that runs is changed. */
-export function recordFor(
-  { template }: Templates,
-  running: RunningPods,
-  stalledReason: string | null,
-): RolloutRecord | undefined {
+/** Returns the record for these wanted templates. It gets a last good one when a template that runs is changed. */
+export function recordFor({ template }: Templates, running: StoredRollout): RolloutRecord | undefined {
   const { record, live, pods } = running;
   const wanted = templateHashOf(template);
-  if (record !== undefined) return record.wanted === wanted ? record : { ...record, ...IDLE, wanted };
-  if (live === undefined) return undefined;
+  if (record?.lastGood) return record.wanted === wanted ? record : { ...record, ...IDLE, wanted };
+  if (live === undefined) return record;
   const lastGood = withoutRestart(templatesOf(live));
   const current = templateHashOf(lastGood.template);
   // The template of an earlier release has no hash, and may be that of a rollout that has failed.
   const own = pods.filter((pod) =>
-    current === ''
-      ? !isOutdated(pod, running) && stalledReason !== 'ReachesLess'
-      : templateHashOf(pod) === current,
+    current === '' ? !isOutdated(pod, running) && !reachesLess(running) : templateHashOf(pod) === current,
   );
-  return current !== wanted && own.some(hasMonitor) ? { lastGood, wanted, ...IDLE } : undefined;
+  return current !== wanted && own.some(hasMonitor) ? { lastGood, wanted, ...IDLE } : record;
 }
+
+/** Returns true if the record names a member that is getting the wanted template. */
+export const isReplacing = ({ record }: RunningPods): boolean =>
+  Object.keys(record?.replacing ?? {}).length > 0;
 
 /** Returns the templates that the StatefulSet must have now. */
 export function templatesInForce(wanted: Templates, running: RunningPods): Templates {
@@ -74,28 +72,32 @@ export function templatesInForce(wanted: Templates, running: RunningPods): Templ
 }
 
 /** Returns the record that must be stored before the operator takes this step. */
-export function recordBefore(
-  step: Step,
-  wanted: Templates,
-  running: RunningGroup,
-): RolloutRecord | undefined {
-  const rollout = pendingRollout(running);
-  if (rollout === null) return running.record;
-  if (step.effect === 'accept') return { ...rollout, ...IDLE, lastGood: wanted };
-  if (step.effect === 'restore') return { ...rollout, ...IDLE };
-  const absent = absentMembers(running);
-  const uidOf = (name: string) => running.pods.find(({ metadata }) => metadata.name === name)?.metadata.uid;
-  const stuck = running.pods.filter((pod) => isStuck(pod, running)).map(({ metadata }) => metadata.name);
-  // If another pod is lost meanwhile, both return from the last good template.
-  const unfinished = absent.every((name) => name in rollout.replacing || stuck.includes(name))
-    ? Object.entries(rollout.replacing).filter(
-        ([name, uid]) => absent.includes(name) && (uidOf(name) ?? uid) === uid,
-      )
-    : [];
+export function recordBefore(step: Step, wanted: Templates, group: RunningGroup): RolloutRecord | undefined {
+  const { record = { ...IDLE, wanted: templateHashOf(wanted.template) } } = group;
+  if (step.effect === 'accept') return { ...record, ...IDLE, lastGood: wanted };
+  if (step.effect === 'restore') return { ...record, ...IDLE };
   const next = [...step.evict.map(({ metadata }) => metadata.name), ...(step.create ?? [])];
-  const entries = [...unfinished, ...next.map((name) => [name, uidOf(name) ?? ''] as const)];
-  const isCovered = next.length > 0 && step.isCovered === true;
-  return { ...rollout, replacing: Object.fromEntries(entries), isCovered };
+  if (next.length === 0 && !isReplacing(group)) return group.record;
+  const entries = next.map((name) => [name, podOf(name, group)?.metadata.uid ?? ''] as const);
+  const replacing = Object.fromEntries([...unfinished(group), ...entries]);
+  return { ...record, replacing, isCovered: next.length > 0 && step.isCovered === true };
+}
+
+const podOf = (name: string, { pods }: RunningPods) => pods.find(({ metadata }) => metadata.name === name);
+
+/** Returns the entries of `replacing` that must stay in the record. */
+function unfinished(group: RunningGroup): [name: string, uid: string][] {
+  const replacing = group.record?.replacing ?? {};
+  const isPending = pendingRollout(group) !== null;
+  const absent = absentMembers(group);
+  const stuck = group.pods.filter((pod) => isStuck(pod, group)).map(({ metadata }) => metadata.name);
+  // If another pod is lost meanwhile, both return from the last good template.
+  if (isPending && !absent.every((name) => name in replacing || stuck.includes(name))) return [];
+  return Object.entries(replacing).filter(([name, uid]) => {
+    const pod = podOf(name, group);
+    if (pod === undefined || pod.metadata.uid === uid) return absent.includes(name);
+    return !isPending && (Boolean(group.gap) || !isServing(pod));
+  });
 }
 
 /** Returns the step to take in a pending rollout, given the one that would advance it. */
@@ -112,8 +114,7 @@ function isComplete(group: RunningGroup, { evict }: Step): boolean {
   return isProven(group) && isSettled(group) && done.length === group.replicas;
 }
 
-const works = ({ pods, stalledReason }: OtherGroup): boolean =>
-  pods.some(isServing) && stalledReason !== 'ReachesLess';
+const works = (group: OtherGroup): boolean => group.pods.some(isServing) && phaseOf(group) !== 'Stalled';
 
 /** Returns the new pods that must make room for the last good template. */
 function podsToRestore(group: RunningGroup): Stored<PodObject>[] {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type PodState, podsOfGroup } from '../testing/pods-of-group.ts';
-import { PodReplacement } from './pod-replacement.ts';
+import { nextStep } from './pod-replacement.ts';
 import type { OtherGroup, RunningGroup } from './rollout-state.ts';
 
 const groupOf = (states: readonly PodState[], changes: Partial<RunningGroup> = {}): RunningGroup => ({
@@ -13,8 +13,8 @@ const groupOf = (states: readonly PodState[], changes: Partial<RunningGroup> = {
 });
 
 /** The ordinals of the pods that go next, or what the next one waits for. */
-function nextOf(group: RunningGroup, replacement = new PodReplacement()): number[] | string | null {
-  const step = replacement.advance(replacement.withEvictions(group));
+function nextOf(group: RunningGroup): number[] | string | null {
+  const step = nextStep(group);
   return step?.until ?? step?.evict.map(({ metadata }) => Number(metadata.name.at(-1))) ?? null;
 }
 
@@ -85,26 +85,6 @@ describe('the pods of a group', () => {
 
   it('go before those that serve if Kubernetes does not reach their node', () =>
     assert.deepEqual(nextOf(groupOf(['old, unreachable', 'old, ready'])), [0]));
-
-  it('do not go twice, nor two at a time, before the watch reports the end of the first', () => {
-    const replacement = new PodReplacement();
-    const group = groupOf(['old, ready', 'old, ready']);
-    const [pod] = replacement.advance(group)?.evict ?? [];
-    assert.ok(pod);
-    replacement.evicting(pod);
-    assert.match(String(nextOf(group, replacement)), /^tm-a-1 \(its pod is being deleted .* serves again$/);
-    replacement.refused(pod);
-    assert.deepEqual(nextOf(group, replacement), [1]);
-  });
-
-  it('are being replaced until the last new one serves', () => {
-    const replacement = new PodReplacement();
-    const [pod] = groupOf(['old']).pods;
-    assert.ok(pod);
-    replacement.evicting(pod);
-    assert.deepEqual(replacement.advance(groupOf(['starting'])), { evict: [], until: null });
-    assert.equal(replacement.advance(groupOf(['ready'])), null);
-  });
 
   it('are replaced while a surplus monitor serves, which itself stays as it is', () => {
     const group = groupOf(['old, ready', 'old, ready'], { replicas: 1 });

@@ -4,16 +4,9 @@ import { isReady, type PodObject } from '../../kube/kinds.ts';
 import { memberName, parseMemberName, REVISION_LABEL } from '../../resources/names.ts';
 import { STATE_VOLUME } from '../../resources/pod-template.ts';
 import { hasMonitor, podProblem } from '../pod-trouble.ts';
-import {
-  isLastGood,
-  isObserved,
-  isOutdated,
-  isReplacing,
-  isServing,
-  pendingRollout,
-  type RunningPods,
-} from '../running-pods.ts';
-import { guardedStep } from './last-good-template.ts';
+import { type Phase, phaseOf } from '../rollout-phase.ts';
+import { isLastGood, isObserved, isOutdated, isServing, pendingRollout } from '../running-pods.ts';
+import { guardedStep, isReplacing } from './last-good-template.ts';
 import {
   createdMs,
   hasFailed,
@@ -39,93 +32,61 @@ import {
  *
  * Of the groups with a single monitor, at most half are replaced at a time, and only while another group
  * serves.
+ *
+ * @returns null if no pod has to be replaced
  */
-export class PodReplacement {
-  /** Member → uid of its pod that was evicted, until the next one is ready. */
-  readonly #evicted = new Map<string, string>();
+export function nextStep(group: RunningGroup): Step | null {
+  if (group.live === undefined || !isObserved(group.live)) return null;
+  const step = replace(group);
+  return step === null || pendingRollout(group) === null ? step : guardedStep(group, step);
+}
 
-  /** Must be called just before a pod is evicted, because the watch reports its end only later. */
-  evicting({ metadata }: Stored<PodObject>): void {
-    this.#evicted.set(metadata.name, metadata.uid);
-  }
+function replace(group: RunningGroup): Step | null {
+  const { gap = null, isForced = false } = group;
+  const outdated = replaceable(group).filter((pod) => isOutdated(pod, group));
+  const mayAllGo = isProven(group) || isForced;
+  const useless = outdated.filter(
+    (pod) => !isUseful(pod) && (mayAllGo || (!hasMonitor(pod) && !isLastGood(pod, group))),
+  );
+  if (useless.length > 0) return { evict: useless, until: null };
+  if (gap !== null && !mayRetry(group)) return { evict: [], until: gap.text };
+  const staying = outdated.filter((pod) => isStaying(pod, group));
+  const spare = staying.filter((pod) => !isLastGood(pod, group) || isBroken(pod, group));
+  const next = firstToGo(spare) ?? firstToGo(staying);
+  if (next === undefined)
+    return pendingRollout(group) || isReplacing(group) ? { evict: [], until: null } : null;
+  const until = isSingle(group) ? singleWaitsFor(next, group) : waitsFor(next, group);
+  return { evict: until === null ? [next] : [], until };
+}
 
-  /** Kubernetes has refused the eviction. */
-  refused({ metadata }: Stored<PodObject>): void {
-    this.#evicted.delete(metadata.name);
-  }
+/** In these phases, the only monitor of a group is gone, or has not been seen to work. */
+const UNPROVEN: ReadonlySet<Phase> = new Set(['Replacing', 'Proving', 'Stalled']);
 
-  /** Marks the evicted pods as deleted, as the watch soon will. */
-  withEvictions<Running extends RunningPods>(running: Running): Running {
-    const pods = running.pods.map((pod) =>
-      this.#evicted.get(pod.metadata.name) === pod.metadata.uid
-        ? { ...pod, metadata: { deletionTimestamp: '', ...pod.metadata } }
-        : pod,
-    );
-    return { ...running, pods };
-  }
-
-  /** Returns null if no pod has to be replaced. @param group the result of `withEvictions` */
-  advance(group: RunningGroup): Step | null {
-    if (group.live === undefined || !isObserved(group.live)) return null;
-    if (pendingRollout(group) === null) return this.#replace(group);
-    // An evicted pod may have returned from the last good template. Other groups must not wait for it forever.
-    for (const pod of group.pods)
-      if (isServing(pod) && isLastGood(pod, group)) this.#evicted.delete(pod.metadata.name);
-    return guardedStep(group, this.#replace(group) ?? { evict: [], until: null });
-  }
-
-  #replace(group: RunningGroup): Step | null {
-    const { pods, gap = null, isForced = false } = group;
-    const outdated = replaceable(group).filter((pod) => isOutdated(pod, group));
-    const mayAllGo = isProven(group) || isForced;
-    const useless = outdated.filter(
-      (pod) => !isUseful(pod) && (mayAllGo || (!hasMonitor(pod) && !isLastGood(pod, group))),
-    );
-    if (useless.length > 0) return { evict: useless, until: null };
-    if (gap !== null && !mayRetry(group)) return { evict: [], until: gap.text };
-    const staying = outdated.filter((pod) => isStaying(pod, group));
-    const spare = staying.filter((pod) => !isLastGood(pod, group) || isBroken(pod, group));
-    const next = firstToGo(spare) ?? firstToGo(staying);
-    if (next === undefined) {
-      // The replacement lasts until the successor of each evicted pod is ready.
-      for (const pod of pods) if (isServing(pod)) this.#evicted.delete(pod.metadata.name);
-      return pods.some(({ metadata }) => this.#evicted.has(metadata.name))
-        ? { evict: [], until: null }
-        : null;
-    }
-    const until = isSingle(group) ? this.#singleWaitsFor(next, group) : waitsFor(next, group);
-    return { evict: until === null ? [next] : [], until };
-  }
-
-  /** Returns true if the only monitor of a group is new, and has not been seen to work. */
-  #isUnproven(group: OtherGroup | RunningGroup): boolean {
-    const { live, pods, stalledReason = null } = group;
-    if (this.#evicted.has(`${live?.metadata.name}-0`) || stalledReason === 'ReachesLess') return true;
-    // An earlier operator may have evicted its pod.
-    if (pendingRollout(group) !== null) return !pods.some((pod) => isLastGood(pod, group));
-    return stalledReason !== null && !pods.some((pod) => isServing(pod) || isOutdated(pod, group));
-  }
-
-  /** Returns what must happen before another single monitor may be replaced, or null. */
-  #singleWaitsFor(next: Stored<PodObject>, group: RunningGroup): string | null {
-    // Replacing a monitor that has never worked loses nothing.
-    if (this.#isUnproven(group) && !isLastGood(next, group)) return null;
-    const others = group.others().map((other) => this.withEvictions(other));
-    const serves = ({ pods }: OtherGroup): boolean => pods.some(isServing);
-    const single = others.filter(isSingle);
-    const away = single.filter(
-      (other) =>
-        this.#isUnproven(other) ||
-        goesBefore(other, group) ||
-        (isUseful(next) && (other.isReturning || !serves(other))),
-    );
-    if (away.length >= maxUnavailable(single.length))
-      return `${namesOf(away)} polls its caches again: at most half of the groups with one monitor are changed at the same time`;
-    const canTakeOver = others.some((other) => serves(other) && !away.includes(other));
-    return others.length === 0 || canTakeOver || !isUseful(next)
-      ? null
-      : 'a monitor of another group is ready: none is now; a group with two replicas does not have to wait';
-  }
+/** Returns what must happen before another single monitor may be replaced, or null. */
+function singleWaitsFor(next: Stored<PodObject>, group: RunningGroup): string | null {
+  const phase = phaseOf(group);
+  // Replacing a monitor that has never worked loses nothing.
+  if (UNPROVEN.has(phase) && !isLastGood(next, group)) return null;
+  const others = group.others();
+  // If both groups are about to evict their pods, the name decides.
+  const goesFirst = (other: OtherGroup): boolean =>
+    phaseOf(other) === 'Evicting' &&
+    !other.stalledReason &&
+    (phase !== 'Evicting' || other.live.metadata.name < (group.live?.metadata.name ?? ''));
+  const serves = ({ pods }: OtherGroup): boolean => pods.some(isServing);
+  const single = others.filter(isSingle);
+  const away = single.filter(
+    (other) =>
+      UNPROVEN.has(phaseOf(other)) ||
+      goesFirst(other) ||
+      (isUseful(next) && (other.isReturning || !serves(other))),
+  );
+  if (away.length >= maxUnavailable(single.length))
+    return `${namesOf(away)} polls its caches again: at most half of the groups with one monitor are changed at the same time`;
+  const canTakeOver = others.some((other) => serves(other) && !away.includes(other));
+  return others.length === 0 || canTakeOver || !isUseful(next)
+    ? null
+    : 'a monitor of another group is ready: none is now; a group with two replicas does not have to wait';
 }
 
 /** Returns what must happen before this pod of a group with several may be replaced, or null. */
@@ -160,12 +121,6 @@ function waitsFor(next: Stored<PodObject>, running: RunningGroup): string | null
 
 const isBroken = (pod: Stored<PodObject>, group: RunningGroup): boolean =>
   !hasMonitor(pod) && hasFailed(pod, group);
-
-/** Returns true if another group is about to replace its pod. If both are, the name decides. */
-function goesBefore(other: OtherGroup, group: RunningGroup): boolean {
-  if (!isReplacing(other) || other.stalledReason) return false;
-  return !isReplacing(group) || other.live.metadata.name < (group.live?.metadata.name ?? '');
-}
 
 /** A stalled rollout that has lost its new monitor needs another, to find out when the cause is gone. */
 const mayRetry = (group: RunningGroup): boolean =>

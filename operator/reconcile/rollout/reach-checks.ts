@@ -21,6 +21,7 @@ import { ReachComparison } from './reach-comparison.ts';
 import { flawless, type Gap, type NewMonitor, type OldMonitor, withWorkingSource } from './reach-gaps.ts';
 
 interface Checks {
+  readonly uid: string;
   readonly rollout: ReachComparison;
   readonly removal: ReachComparison;
   /** The monotonic time when the leaving group last had a running monitor. */
@@ -114,7 +115,11 @@ export class ReachChecks {
   }
 
   #checksOf(group: ResolvedGroup): Checks {
-    return getOrCreate(this.#checks, group.plan.name, () => ({
+    const { name, uid } = group.plan;
+    // A group can be deleted and created again between two reconciles.
+    if (this.#checks.get(name)?.uid !== uid) this.forget(name);
+    return getOrCreate(this.#checks, name, () => ({
+      uid,
       rollout: new ReachComparison('ReachesLess', group),
       removal: new ReachComparison('SuccessorReachesLess', group),
       ranMs: Number.NEGATIVE_INFINITY,

@@ -3,6 +3,7 @@ import type { KubeObject, Stored } from '../../../common/kube/objects.ts';
 import { isReady, type PodObject } from '../../kube/kinds.ts';
 import { parseMemberName } from '../../resources/names.ts';
 import { podProblem } from '../pod-trouble.ts';
+import type { StoredRollout } from '../rollout-phase.ts';
 import {
   isLastGood,
   isOutdated,
@@ -13,15 +14,13 @@ import {
 import type { Gap } from './reach-gaps.ts';
 
 /** The running pods of a group, and the other groups. */
-export interface RunningGroup extends RunningPods {
+export interface RunningGroup extends StoredRollout {
   /** The number of monitors in its spec. */
   readonly replicas: number;
   /** What its new monitors fail to reach, although the old ones reach it. Default: nothing. */
   readonly gap?: Gap | null;
   /** The value of `spec.forceRollout`. */
   readonly isForced?: boolean;
-  /** The reason of its condition `Stalled`, if that is true. */
-  readonly stalledReason?: string | null;
   /** Its new pods have volume claims. */
   readonly hasClaims?: boolean;
   /** The current time in ms since the epoch. */
@@ -30,7 +29,7 @@ export interface RunningGroup extends RunningPods {
   readonly others: () => readonly OtherGroup[];
 }
 
-export interface OtherGroup extends RunningPods, Pick<RunningGroup, 'stalledReason'> {
+export interface OtherGroup extends StoredRollout {
   readonly live: Stored<KubeObject>;
   /** It is back, and other groups still poll for it. */
   readonly isReturning: boolean;

@@ -154,3 +154,45 @@ for (const hasHappened of [true, false])
     await groups.run();
     assert.deepEqual([groups.images(), groups.stalledReason()], ['new old', 'ReachesLess']);
   });
+
+test('a group that is paused just after its eviction does not block the rollout of another', async (t) => {
+  const { run, pause, evicted, images, waitOf } = await changed(t, { a: 1, b: 1 });
+  while (evicted().length === 0) await run(1);
+  pause('a');
+  await run();
+  assert.deepEqual([waitOf('b'), images()], [null, 'new new']);
+});
+
+test('a group that is paused after an eviction without an answer does not block another', async (t) => {
+  const groups = await changed(t, { a: 1, b: 1 });
+  const { server, context, runOperator, runKubernetes, pause, see, evicted } = groups;
+  server.fault = ({ path }) =>
+    path.endsWith('/eviction') ? { kind: 'status', code: 504, message: 'timeout' } : null;
+  while (evicted().length === 0) {
+    runKubernetes();
+    await runOperator();
+  }
+  server.fault = () => null;
+  t.mock.method(context.api, 'get', async () => context.cluster.pods.get('cdn/tm-a-0'));
+  pause('a');
+  for (let pass = 0; pass < 5; pass++) {
+    await runOperator();
+    see('b');
+  }
+  assert.deepEqual(evicted(), ['tm-a-0', 'tm-b-0']);
+});
+
+test('two groups with one monitor are never replaced together, whenever the operator restarts', async (t) => {
+  for (let ticks = 0; ticks < 20; ticks++) {
+    const { runOperator, runKubernetes, restart, evicted, images } = await changed(t, { a: 1, b: 1 });
+    for (let tick = 0; tick < 30; tick++) {
+      if (tick === ticks) restart();
+      const before = evicted().length;
+      // The watch reports an eviction only after these reconciles.
+      for (let pass = 0; pass < 1 + (ticks % 3); pass++) await runOperator();
+      assert.ok(evicted().length <= before + 1, `restart after ${ticks} ticks`);
+      runKubernetes();
+    }
+    assert.deepEqual([images(), evicted()], ['new new', ['tm-a-0', 'tm-b-0']], `after ${ticks} ticks`);
+  }
+});

@@ -17,13 +17,8 @@ import type { ApplyResult, GroupController } from '../group/group-controller.ts'
 import { groupOf, listReports, type OperatorContext } from '../operator-context.ts';
 import { wantedSettings } from '../release-lists.ts';
 import { type ResolvedGroup, specVersion } from '../resolve-group.ts';
-import {
-  countUpToDate,
-  isRollingOut,
-  type RunningPods,
-  runningPods,
-  type StatefulSetFacts,
-} from '../running-pods.ts';
+import { isRollingOut } from '../rollout-phase.ts';
+import { countUpToDate, type RunningPods, runningPods, type StatefulSetFacts } from '../running-pods.ts';
 import { buildConditions, type ConditionFacts } from './group-conditions.ts';
 import { type MemberFacts, MemberInspector } from './member-facts.ts';
 import { idleLimitMs, isUnfinished, lastProgressMs } from './rollout-conditions.ts';

@@ -134,8 +134,8 @@ export async function groupsOnFake(t: TestContext) {
       const [pod] = podsOfGroup('a', [state]).pods;
       if (pod === undefined) return;
       version += 1;
-      const metadata = { ...pod.metadata, name, namespace: NAMESPACE, resourceVersion: `${version}` };
-      pods.set({ ...pod, metadata });
+      const own = { name, namespace: NAMESPACE, uid: `${name} ${state}`, resourceVersion: `${version}` };
+      pods.set({ ...pod, metadata: { ...pod.metadata, ...own } });
     },
     /** The pods that were evicted. */
     evicted: () =>

@@ -20,6 +20,7 @@ export async function rollingGroups(t: TestContext, replicas: Readonly<Record<st
   const reports = new Map<string, LeaseReport>();
   /** Kubernetes creates no pod with these images. */
   const forbidden = new Set<string>();
+  const paused = new Set<string>();
   const images = new Map<string, string>();
   let spec: Partial<TrafficMonitorGroupSpec> = { image: 'old' };
   let [nowMs, evictions] = [0, 0];
@@ -62,18 +63,16 @@ export async function rollingGroups(t: TestContext, replicas: Readonly<Record<st
       liveness.observe(name, { ...(reports.get(image) ?? reportWith()), renewTime: `${nowMs}` }, nowMs);
   }
 
+  const specOf = (group: string) => ({ ...spec, replicas: replicas[group] ?? 0, paused: paused.has(group) });
+
   /** Reconciles each group once, and writes its status. */
   async function runOperator(): Promise<void> {
-    for (const [group, count] of Object.entries(replicas)) {
+    for (const group of Object.keys(replicas)) {
       await fake.reconcile(group);
       const result = fake.resultOf(group);
       const Stalled = result?.wait?.stalledReason ?? (forbidden.size > 0 ? 'PodCannotStart' : null);
       if (result !== null)
-        fake.want(
-          group,
-          { ...spec, replicas: count },
-          { stall: result.stall, conditions: Stalled ? { Stalled } : {} },
-        );
+        fake.want(group, specOf(group), { stall: result.stall, conditions: Stalled ? { Stalled } : {} });
     }
   }
 
@@ -86,14 +85,19 @@ export async function rollingGroups(t: TestContext, replicas: Readonly<Record<st
 
   function change(changes: typeof spec): void {
     spec = { ...spec, ...changes };
-    for (const [group, count] of Object.entries(replicas)) fake.want(group, { ...spec, replicas: count });
+    for (const group of Object.keys(replicas)) fake.want(group, specOf(group));
+  }
+
+  function pause(group: string): void {
+    paused.add(group);
+    fake.want(group, specOf(group));
   }
 
   change({});
   await run(2);
   return {
     ...fake,
-    ...{ reports, forbidden, lose, change, run, runOperator, runKubernetes },
+    ...{ reports, forbidden, lose, change, pause, run, runOperator, runKubernetes },
     /** The images of all pods, by name. */
     images: () =>
       [...images]
