@@ -35,8 +35,16 @@ export function buildServerList(
   }));
 }
 
-/** The same server with the keys of API 4.x. */
-export function inVersion4(server: ServerRecord): Record<string, unknown> {
-  const { cdn, cdnID, cacheGroup, profiles, ...rest } = server;
+/** Returns the servers of this name, or all for null, with the keys of an API version. */
+export function findServers(
+  servers: readonly Partial<ServerRecord>[],
+  hostName: string | null,
+  version: string,
+): object[] {
+  const found = servers.filter((server) => hostName === null || server.hostName === hostName);
+  return version.startsWith('4') ? found.map(inVersion4) : found;
+}
+
+function inVersion4({ cdn, cdnID, cacheGroup, profiles, ...rest }: Partial<ServerRecord>): object {
   return { ...rest, cdnName: cdn, cdnId: cdnID, cachegroup: cacheGroup, profileNames: profiles };
 }

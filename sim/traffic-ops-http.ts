@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { TLSSocket } from 'node:tls';
+import type { IncomingHttpHeaders } from 'node:http';
 import { gzipSync } from 'node:zlib';
 
 /** The two documents that a monitor fetches. */
@@ -16,30 +15,15 @@ export function documentNameOf(route: string, cdn: string): DocumentName | null 
   return null;
 }
 
-/** Returns true if the request has this session's cookie. */
-export function hasSession(request: IncomingMessage, session: number, name = 'session'): boolean {
-  const cookies = (request.headers.cookie ?? '').split(/;\s*/);
-  return cookies.includes(cookieOf(session, name));
-}
-
-/** Name and value of the cookie of a session. */
-export const cookieOf = (session: number, name: string): string => `mojolicious=${name}-${session}`;
-
-/** Returns the user and password in a login body, if it has them. */
-export function loginForm(body: string): { readonly u?: unknown; readonly p?: unknown } {
-  try {
-    return JSON.parse(body) ?? {};
-  } catch {
-    return {};
-  }
-}
-
-/** Returns the only UID of the client's certificate, or null unless that chains to a trusted root. */
-export function certificateUser({ socket }: IncomingMessage): { user: string; serialNumber: string } | null {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return null;
-  const { subject, serialNumber } = socket.getPeerCertificate();
-  const user = subject?.['UID'];
-  return typeof user === 'string' ? { user, serialNumber } : null;
+/** A whole request to Traffic Ops. */
+export interface ApiRequest {
+  readonly method: string;
+  /** The path and query. */
+  readonly url: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+  /** The client's certificate, if it is trusted and names a user. */
+  readonly certificate: { readonly user: string; readonly serialNumber: string } | null;
 }
 
 /** The answer of Traffic Ops to one request. */
@@ -61,52 +45,39 @@ export function bodyReply(body: string): Reply {
   return { status: 200, headers: {}, bytes: Buffer.from(body) };
 }
 
-/** A small answer that is compressed for this request alone. */
-export function jsonReply(request: IncomingMessage, body: unknown): Reply {
-  const bytes = Buffer.from(JSON.stringify(body));
-  if (!acceptsGzip(request)) return { status: 200, headers: {}, bytes };
-  return { status: 200, headers: { 'Content-Encoding': 'gzip' }, bytes: gzipSync(bytes) };
-}
-
 /** A prepared document, or 304 if entity tags are on and the client has it. */
-export function documentReply(request: IncomingMessage, document: ServedDocument, etags: boolean): Reply {
-  const headers: Record<string, string> = { Vary: 'Accept-Encoding' };
-  if (etags) headers['ETag'] = document.etag;
+export function documentReply(
+  request: ApiRequest,
+  document: ServedDocument,
+  { etags, gzip }: { readonly etags: boolean; readonly gzip: boolean },
+): Reply {
+  const headers = { Vary: 'Accept-Encoding', ...(etags && { ETag: document.etag }) };
   if (etags && request.headers['if-none-match'] === document.etag) {
     return { status: 304, headers, bytes: Buffer.alloc(0) };
   }
-  if (!acceptsGzip(request)) return { status: 200, headers, bytes: document.bytes };
-  return { status: 200, headers: { ...headers, 'Content-Encoding': 'gzip' }, bytes: document.gzipped };
+  return gzip && request.headers['accept-encoding']?.includes('gzip')
+    ? { status: 200, headers: { ...headers, 'Content-Encoding': 'gzip' }, bytes: document.gzipped }
+    : { status: 200, headers, bytes: document.bytes };
 }
 
-/** Sends a reply. The content type defaults to JSON. */
-export function sendReply(response: ServerResponse, { status, headers, bytes }: Reply): void {
-  if (status === 304) {
-    response.writeHead(status, { ...headers });
-    response.end();
-    return;
-  }
-  response.writeHead(status, {
-    'Content-Type': 'application/json',
-    'Content-Length': bytes.length,
-    ...headers,
-  });
-  response.end(bytes);
-}
-
-function acceptsGzip(request: IncomingMessage): boolean {
-  return String(request.headers['accept-encoding'] ?? '').includes('gzip');
-}
-
-/** A document that is ready to send: serialised once, and compressed once when first needed. */
+/** A response body that is ready to send. It is compressed and hashed once, when first needed. */
 export class ServedDocument {
   readonly bytes: Buffer;
-  readonly etag: string;
+  #etag: string | null = null;
   #gzipped: Buffer | null = null;
 
-  constructor(response: unknown) {
-    this.bytes = Buffer.from(JSON.stringify({ response }));
-    this.etag = `"${createHash('sha256').update(this.bytes).digest('base64url')}"`;
+  constructor(body: string) {
+    this.bytes = Buffer.from(body);
+  }
+
+  /** Wraps a value as Traffic Ops does. */
+  static of(response: unknown): ServedDocument {
+    return new ServedDocument(JSON.stringify({ response }));
+  }
+
+  get etag(): string {
+    this.#etag ??= `"${createHash('sha256').update(this.bytes).digest('base64url')}"`;
+    return this.#etag;
   }
 
   get gzipped(): Buffer {
@@ -140,13 +111,12 @@ export type Repetition = (typeof REPETITIONS)[number];
 /** Returns a response that echoes this request, or null if it should be answered as usual. */
 export function repeatedRequest(
   repetition: Repetition,
-  request: IncomingMessage,
-  body: string,
+  { url, headers, body }: ApiRequest,
   newCookie: string,
 ): Reply | null {
-  const isLogin = request.url?.endsWith('/user/login') === true;
+  const isLogin = url.endsWith('/user/login');
   if (isLogin !== repetition.startsWith('login-')) return null;
-  const { cookie = '', authorization = '' } = request.headers;
+  const { cookie = '', authorization = '' } = headers;
   const secrets = [cookie, authorization, body].filter(Boolean).join(' ');
   const text = `${secrets} ${encodeURIComponent(secrets)} ${Buffer.from(secrets).toString('base64')}`;
   switch (repetition) {

@@ -55,6 +55,7 @@ test('login gives a cookie, and the documents need it', async (t) => {
       loginDenied: 1,
       unauthorized: 2,
       unsupportedVersion: 0,
+      ping: 0,
       servers: 0,
       monitoring: 1,
       snapshot: 1,

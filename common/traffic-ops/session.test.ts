@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { gzipSync } from 'node:zlib';
 import { resolveNameTo } from '../testing/slow-server.ts';
 import { until } from '../testing/waiting.ts';
 import { TrafficOpsError } from './errors.ts';
@@ -63,7 +62,7 @@ test('a host that ends in a dot gets its cookies back', async (t) => {
   resolveNameTo(t, 'ops.test.', '127.0.0.1');
   await session.login(never);
   await session.get(SNAPSHOT, never);
-  assert.equal(trafficOps.requests.at(-1)?.headers.cookie, 'mojolicious=s1');
+  assert.equal(trafficOps.requests.at(-1)?.headers.cookie, 'mojolicious=session-1');
 });
 
 test('a request carries cookie and user agent, and its answer comes byte for byte', async (t) => {
@@ -75,7 +74,7 @@ test('a request carries cookie and user agent, and its answer comes byte for byt
   const [login, get] = trafficOps.requests;
   assert.equal(login?.headers['content-type'], 'application/json');
   assert.equal(get?.headers['user-agent'], 'test/1');
-  assert.equal(get?.headers.cookie, 'mojolicious=s1');
+  assert.equal(get?.headers.cookie, 'mojolicious=session-1');
   assert.equal(get?.headers['accept-encoding'], 'gzip');
   assert.equal(get?.headers.accept, undefined);
 });
@@ -83,7 +82,7 @@ test('a request carries cookie and user agent, and its answer comes byte for byt
 test('the address of Traffic Ops is known, even if it closes the connection', async (t) => {
   const { trafficOps, session } = await setUp(t);
   trafficOps.keepAlive = false;
-  trafficOps.gzip = gzipSync;
+  trafficOps.gzip = true;
   await session.login(never);
   assert.equal((await session.get(SNAPSHOT, never)).remoteAddress, trafficOps.address);
 });
@@ -91,7 +90,7 @@ test('the address of Traffic Ops is known, even if it closes the connection', as
 test('an expired cookie causes a new login and a retry', async (t) => {
   const { trafficOps, session } = await setUp(t);
   await session.login(never);
-  trafficOps.session = 2;
+  trafficOps.expireSessions();
   await session.get(SNAPSHOT, never);
   assert.deepEqual(trafficOps.lines.slice(1), [
     `GET /api/4.1/${SNAPSHOT}`,
@@ -132,7 +131,7 @@ test('a retired session is used until it expires, without another login', async 
   await session.login(never);
   session.retire();
   await session.get(SNAPSHOT, never);
-  trafficOps.session = 2;
+  trafficOps.expireSessions();
   assert.equal((await failure(session.get(SNAPSHOT, never))).status, 401);
   assert.equal(trafficOps.lines.filter((line) => line.startsWith('POST')).length, 1);
 });
@@ -142,7 +141,10 @@ test('a refused login has the message of Traffic Ops', async (t) => {
   trafficOps.password = 'other';
   const error = await failure(session.login(never));
   assert.equal(error.kind, 'login');
-  assert.equal(error.message, `POST ${trafficOps.url}/api/4.1/user/login: status 401: Invalid password.`);
+  assert.equal(
+    error.message,
+    `POST ${trafficOps.url}/api/4.1/user/login: status 401: Invalid username or password.`,
+  );
 });
 
 test('secrets that a server echoes are masked, even if the message is truncated', async (t) => {
@@ -287,7 +289,7 @@ test('an invalid address has its own error, without the password in it', async (
 
 test('a compressed answer is decompressed', async (t) => {
   const { trafficOps, session } = await setUp(t);
-  trafficOps.gzip = gzipSync;
+  trafficOps.gzip = true;
   await session.login(never);
   assert.equal((await session.get(SNAPSHOT, never)).document.decompress().toString(), trafficOps.snapshot);
 });

@@ -70,7 +70,7 @@ export function observeSeen(world: World, check: Seen): JsonObject {
 
 /** Reports which kinds of requests Traffic Ops has received. */
 export function observeToSeen(world: World, check: ToSeen): JsonObject {
-  const seen = check.counts.map((kind) => [kind, (world.trafficOps.counts.get(kind) ?? 0) > 0]);
+  const seen = check.counts.map((kind) => [kind, world.trafficOps.countOf(kind) > 0]);
   return { counts: Object.fromEntries(seen) as JsonObject };
 }
 

@@ -110,7 +110,7 @@ class StepRunner {
         world.trafficOps.snapshot = mergePatch(world.trafficOps.snapshot, this.#filled(step.patch));
         return;
       case 'trafficOps':
-        return world.trafficOps.setMode(step.mode);
+        return world.trafficOps.change(step.mode);
       case 'markEvents':
         return this.#markEvents();
       case 'fetchAll':
@@ -222,7 +222,7 @@ class StepRunner {
   }
 
   async #trafficOpsPolls(count: number, limitMs: number, settle: number): Promise<void> {
-    const asked = (): number => this.#world.trafficOps.counts.get('monitoring') ?? 0;
+    const asked = (): number => this.#world.trafficOps.counts.monitoring;
     const goal = asked() + count;
     await this.#pollUntil('Traffic Ops to be polled', limitMs, async () =>
       asked() >= goal ? null : `${asked()}/${goal}`,

@@ -45,7 +45,7 @@ test('needs a login and its cookie', async () => {
   assert.deepEqual(await response.json(), { response: { a: 1 } });
   assert.equal(await statusOf('5.0/cdns/other/snapshot', cookie), 404);
   assert.equal(await statusOf('3.0/ping', cookie), 501);
-  await trafficOps.setMode('expire');
+  await trafficOps.change('expire');
   assert.equal(await statusOf('5.0/servers', cookie), 401);
 });
 
@@ -62,14 +62,14 @@ test('lists servers with the keys of each version', async () => {
 });
 
 test('modes: error, garbage, denied login, refusal', async () => {
-  await trafficOps.setMode('error');
+  await trafficOps.change('error');
   assert.equal(await statusOf('5.0/ping'), 500);
-  await trafficOps.setMode('garbage');
+  await trafficOps.change('garbage');
   assert.match(await (await ask('5.0/ping')).text(), /<html>/);
-  await trafficOps.setMode('denyLogin');
+  await trafficOps.change('denyLogin');
   assert.equal((await logIn()).status, 401);
-  await trafficOps.setMode('refuse');
+  await trafficOps.change('refuse');
   await assert.rejects(ask('5.0/ping'));
-  await trafficOps.setMode('up');
+  await trafficOps.change('up');
   assert.equal(await statusOf('5.0/ping'), 200);
 });

@@ -108,7 +108,7 @@ export class World {
       opsCfg: this.#fillObject(scenario.monitor?.opsCfg),
       hostname,
       listenPort: this.port('tm'),
-      trafficOps: { port: this.port('to'), user: trafficOps.user, password: trafficOps.password },
+      trafficOps: { port: this.port('to'), user: trafficOps.username, password: trafficOps.password },
       backups: {
         crconfig: this.#backup(scenario.backups?.crconfig, trafficOps.snapshot),
         tmconfig: this.#backup(scenario.backups?.tmconfig, trafficOps.monitoring),

@@ -57,7 +57,7 @@ export class SimulatedNetwork {
     this.#servers.set(addressOf('trafficOps'), (from) => ({
       place: from.place,
       fate: () => (world.reachesTrafficOps(from) ? 'open' : 'refused'),
-      accept: plainServer((target, send) => send(trafficOps.answer(target, from, world.snapshotOf(from)))),
+      accept: trafficOps.serverFor(from, () => world.snapshotOf(from)),
     }));
     for (const cache of world.caches)
       for (const family of world.rules.families)

@@ -1,5 +1,8 @@
 import { getOrCreate } from '../../common/maps.ts';
-import { response } from './plain-http.ts';
+import { type Database, TrafficOpsApi } from '../../sim/traffic-ops-api.ts';
+import { type DocumentName, ServedDocument } from '../../sim/traffic-ops-http.ts';
+import type { Accept } from './machine/connection.ts';
+import { parseRequest, response } from './plain-http.ts';
 import { FAILED_DISKS, SERVICES, type SimulatedCache } from './simulated-cache.ts';
 import {
   addressOf,
@@ -16,29 +19,41 @@ import {
 /** The limit of each delivery service. */
 export const SERVICE_LIMIT_KBPS = 500_000;
 
-const ok = (value: unknown): Buffer => response(200, JSON.stringify({ response: value }));
-
-/** Answers the monitors' requests to Traffic Ops. */
+/** Serves the API of Traffic Ops over simulated connections, with the documents of the simulated world. */
 export class SimulatedTrafficOps {
   readonly #world: World;
   readonly #caches: readonly SimulatedCache[];
-  /** Keyed by snapshot, and then by the monitor's mode and the route. */
-  readonly #responses = new Map<SimulatedSnapshot, Map<string, Buffer>>();
+  /** Keyed by snapshot, and then by the monitor's mode and the document's name. */
+  readonly #documents = new Map<SimulatedSnapshot, Map<string, ServedDocument>>();
+  /** Decompression takes real time, and a cookie that expires would add logins to long runs. */
+  readonly #api = new TrafficOpsApi({ gzip: false, cookieExpires: false });
 
   constructor(world: World, caches: readonly SimulatedCache[]) {
     this.#world = world;
     this.#caches = caches;
   }
 
-  answer(target: string, { name, mode }: WorldMonitor, snapshot: SimulatedSnapshot): Buffer {
-    if (target.endsWith('/login')) {
-      const alerts = [{ level: 'success', text: 'Successfully logged in.' }];
-      return response(200, JSON.stringify({ alerts }), 'Set-Cookie: mojolicious=session; Path=/');
-    }
-    if (target.includes('/servers')) return ok([{ hostName: name, cdn: CDN, type: 'RASCAL' }]);
-    const responses = getOrCreate(this.#responses, snapshot, () => new Map<string, Buffer>());
-    return getOrCreate(responses, mode + target, () =>
-      ok(target.endsWith('/snapshot') ? this.#crConfig(snapshot) : this.#monitoring(snapshot, mode)),
+  /** Returns the server as one monitor sees it. */
+  serverFor({ name, mode }: WorldMonitor, snapshot: () => SimulatedSnapshot): Accept {
+    const database: Database = {
+      cdn: CDN,
+      document: (document) => this.#document(document, snapshot(), mode),
+      servers: () => [{ hostName: name, cdn: CDN, type: 'RASCAL' }],
+    };
+    return (connection) => (packet) => {
+      const request = typeof packet === 'string' ? null : parseRequest(packet);
+      const reply = request && this.#api.answer(request, database);
+      if (reply === null || typeof reply === 'string') return;
+      const headers = Object.entries({ 'Content-Type': 'application/json', ...reply.headers });
+      const lines = headers.map(([key, value]) => `${key}: ${value}`).join('\r\n');
+      connection.send('client', response(reply.status, reply.bytes.toString('latin1'), lines));
+    };
+  }
+
+  #document(name: DocumentName, snapshot: SimulatedSnapshot, mode: Mode): ServedDocument {
+    const documents = getOrCreate(this.#documents, snapshot, () => new Map<string, ServedDocument>());
+    return getOrCreate(documents, mode + name, () =>
+      ServedDocument.of(name === 'snapshot' ? this.#crConfig(snapshot) : this.#monitoring(snapshot, mode)),
     );
   }
 

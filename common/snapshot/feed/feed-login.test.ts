@@ -21,7 +21,7 @@ async function working(t: TestContext) {
 test('the old session stays in use until a login with the new password succeeds', async (t) => {
   const { trafficOps, feed, snapshots, logLines, reconnect, skip } = await working(t);
   reconnect({ password: 'mistyped' });
-  await until(() => logLines.some((line) => line.includes('Invalid password')));
+  await until(() => logLines.some((line) => line.includes('Invalid username or password')));
   trafficOps.snapshot = crConfigText(101);
   await until(() => snapshots.length === 2);
   const { trafficOpsReachable, lastError, usingDummyTo } = feed.status;
@@ -30,20 +30,20 @@ test('the old session stays in use until a login with the new password succeeds'
   assert.equal(logged.length, 1);
   assert.match(
     logged[0] ?? '',
-    /^error: cannot log in to Traffic Ops with the current credentials: POST .*: status 401: Invalid password\.; the old session stays in use until it expires; check username and password; retrying in/,
+    /^error: cannot log in to Traffic Ops with the current credentials: POST .*: status 401: Invalid username or password\.; the old session stays in use until it expires; check username and password; retrying in/,
   );
   assert.equal(feed.status.lastingProblem, null);
   skip(60_000);
   await until(() => feed.status.lastingProblem !== null);
   assert.match(
     feed.status.lastingProblem ?? '',
-    /^cannot log in with the current credentials, the old session still works: POST .*Invalid password/,
+    /^cannot log in with the current credentials, the old session still works: POST .*Invalid username or password/,
   );
 
   reconnect({ password: 'secret' });
   await until(() => feed.status.lastingProblem === null);
   assert.ok(logLines.includes('info: logged in to Traffic Ops with the current credentials'));
-  trafficOps.session = 2;
+  trafficOps.expireSessions();
   trafficOps.snapshot = crConfigText(102);
   await until(() => snapshots.length === 3);
 });
@@ -52,10 +52,10 @@ test('the old password is never sent again, even when the old session expires', 
   const { trafficOps, feed, snapshots, logLines, reconnect } = await working(t);
   trafficOps.password = 'new';
   reconnect({ password: 'mistyped' });
-  await until(() => logLines.some((line) => line.includes('Invalid password')));
+  await until(() => logLines.some((line) => line.includes('Invalid username or password')));
   trafficOps.password = 'secret'; // the old one would work
-  trafficOps.session = 2;
-  await until(() => /Invalid password/.test(feed.status.lastError ?? ''));
+  trafficOps.expireSessions();
+  await until(() => /Invalid username or password/.test(feed.status.lastError ?? ''));
   assert.equal(feed.status.trafficOpsReachable, false);
   reconnect({ password: 'secret' });
   trafficOps.snapshot = crConfigText(101);
@@ -69,7 +69,7 @@ test('a session is never used for another URL', async (t) => {
   t.after(() => other.close());
   other.password = 'other';
   reconnect({ url: other.url });
-  await until(() => /Invalid password/.test(feed.status.lastError ?? ''));
+  await until(() => /Invalid username or password/.test(feed.status.lastError ?? ''));
   const requestCount = trafficOps.lines.length;
   await until(() => other.lines.length > 10);
   assert.equal(trafficOps.lines.length, requestCount);
@@ -94,8 +94,8 @@ test('a user without one permission causes one login', async (t) => {
 test('a password that Traffic Ops starts to reject is retried with backoff', async (t) => {
   const { trafficOps, feed } = await working(t);
   trafficOps.password = 'new';
-  trafficOps.session = 2;
-  await until(() => /Invalid password/.test(feed.status.lastError ?? ''));
+  trafficOps.expireSessions();
+  await until(() => /Invalid username or password/.test(feed.status.lastError ?? ''));
   await until(() => feed.status.usingDummyTo);
   trafficOps.password = 'secret';
   await until(() => feed.status.lastError === null && !feed.status.usingDummyTo);

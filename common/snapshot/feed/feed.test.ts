@@ -230,7 +230,7 @@ test('garbage, errors, timeouts and an expired session do not remove the snapsho
     trafficOps.faults = {};
     await until(() => feed.status.lastError === null);
   }
-  trafficOps.session++;
+  trafficOps.expireSessions();
   trafficOps.snapshot = crConfigText(103);
   await until(() => snapshots.length === 2);
 });
@@ -365,7 +365,7 @@ test('reconfiguring logs in again and keeps the snapshot and the history', async
     userAgent: 'test/2',
   });
   await until(() => feed.status.lastError !== null);
-  assert.match(feed.status.lastError ?? '', /Invalid password/);
+  assert.match(feed.status.lastError ?? '', /Invalid username or password/);
   assert.equal(feed.history().length, 1);
   assert.ok(feed.status.acceptedAt !== null);
   await until(() => feed.status.usingDummyTo);
