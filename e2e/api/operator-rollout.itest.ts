@@ -146,6 +146,12 @@ describeOnGround('the status of a rollout', (at) => {
     const { plane, ground } = at();
     const uids = async () => (await ground.list('v1', 'pods')).map(({ metadata }) => metadata.uid);
     const old = await uids();
+    // Creation times are whole seconds, and a pod from the same second as its account is not replaced.
+    await plane.until('all pods to be a second old', async () =>
+      (await ground.list('v1', 'pods')).every(
+        ({ metadata }) => Date.parse(`${metadata['creationTimestamp']}`) + 1000 < Date.now(),
+      ),
+    );
     kubelets.leastReady();
     await ground.admin.delete(`${ground.path('v1', 'serviceaccounts')}/tm-emea`);
     await plane.until(
