@@ -58,8 +58,9 @@ describeOnGround('a group with a client certificate for Traffic Ops', (at) => {
       ground.list('v1', 'configmaps'),
     ]);
     const logs = fs
-      .readdirSync(ground.logFolder)
-      .map((name) => fs.readFileSync(path.join(ground.logFolder, name), 'utf8'));
+      .readdirSync(ground.logFolder, { withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map(({ name }) => fs.readFileSync(path.join(ground.logFolder, name), 'utf8'));
     const shown = JSON.stringify([objects, before, logs]);
     assert.match(shown, /log_format\\": \\"json/);
     for (const { key } of [first, renewed]) assert.ok(!shown.includes(key.split('\n')[1] ?? ''));
