@@ -38,7 +38,9 @@ export interface VerdictLoopOptions {
   readonly stalls: Pick<EventLoopStalls, 'stretch'>;
   /** It is called at the first effect, because most actors need this object first. */
   readonly findActors: () => Actors;
+  /** The monotonic clock and the wall clock; for tests. */
   readonly now?: () => number;
+  readonly wallNow?: () => number;
 }
 
 const copyOf = ({ monitored, phase, verdict, decided, hold }: CacheState): LocalState => ({
@@ -115,8 +117,8 @@ export class VerdictLoop implements Verdicts, PollReview {
   }
 
   #step(input: Input): void {
-    const { machine, stalls, now = monotonicNow } = this.#options;
-    const moment = { nowMs: now(), wallMs: Date.now(), stretch: stalls.stretch };
+    const { machine, stalls, now = monotonicNow, wallNow = Date.now } = this.#options;
+    const moment = { nowMs: now(), wallMs: wallNow(), stretch: stalls.stretch };
     for (const effect of machine.step(input, moment)) {
       try {
         this.#carryOut(effect);

@@ -17,7 +17,7 @@ const edge1 = cacheName('edge-1');
 const apac = groupName('apac');
 
 /** Keeps every step. */
-class RecordedMachine extends StateMachine {
+export class RecordedMachine extends StateMachine {
   readonly steps: { input: Input; moment: Moment; effects: readonly Effect[] }[] = [];
 
   override step(input: Input, moment: Moment): readonly Effect[] {

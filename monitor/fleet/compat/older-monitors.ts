@@ -12,6 +12,8 @@ export interface OlderMonitorsOptions {
   readonly snapshots?: OtherSnapshots;
   /** A developer's monitor requests the whole CDN, because the others may run in legacy mode. */
   readonly isDeveloperMonitor?: boolean;
+  /** A monotonic clock; for tests. */
+  readonly now?: () => number;
 }
 
 /** The adapter for monitors that send no reports: Go monitors, version 0.1.0 and monitors in legacy mode. */
@@ -38,14 +40,14 @@ export class OlderMonitors {
     answer: PeerAnswer,
     sentMs: number,
   ): Iterable<CacheName> {
-    const { verdicts, snapshots, isDeveloperMonitor } = this.#options;
+    const { verdicts, snapshots, isDeveloperMonitor, now = monotonicNow } = this.#options;
     const { caches } = withNamesHere(answer, snapshots?.namesOf(member) ?? null);
     const isCovered = (some: readonly ObservedCache[]): boolean =>
       some.some(({ name }) => answer.caches.has(name));
     // Only a monitor in legacy mode answers for every cachegroup.
     const isLegacy = !isDeveloperMonitor && [...verdicts.known.caches.byCachegroup.values()].every(isCovered);
     verdicts.run({ kind: 'mode', member, isInLegacyMode: isLegacy });
-    verdicts.run({ kind: 'responded', group, sentMs, arrivedMs: monotonicNow() });
+    verdicts.run({ kind: 'responded', group, sentMs, arrivedMs: now() });
     this.receive(group, isLegacy ? member : '', caches, sentMs);
     return caches.keys();
   }
