@@ -12,9 +12,6 @@ const SOURCES = 'monitor/{fleet/verdicts,peers}/*.ts';
 const TESTS = ['monitor/{fleet/verdicts,peers}/**/*.test.ts', 'e2e/simulation/**/*.test.ts'];
 const TYPE_CHECKER = 'the type checker';
 
-/** Most conditions pass a given test, so they are tried in pools. In a larger one, they hide or add up their faults. */
-const POOL = 32;
-
 const MAX_TEST_MS = 600_000;
 
 const { values: options, positionals } = parseArgs({
@@ -23,6 +20,8 @@ const { values: options, positionals } = parseArgs({
     tests: { type: 'string', multiple: true },
     long: { type: 'boolean', default: false },
     types: { type: 'boolean', default: false },
+    // Most conditions pass a given test, so several are off at a time. But one can hide the fault of another.
+    pool: { type: 'string', default: '16' },
     again: { type: 'boolean', default: false },
     results: { type: 'string', default: path.join(projectRoot, 'node_modules/.switch-off.jsonl') },
   },
@@ -114,7 +113,7 @@ async function searchWith(names: readonly string[]): Promise<void> {
         `${unnoticed(conditions).length} left before ${test.name} (${Math.round(test.durationMs)} ms)`,
       );
     // Neighbours go into different pools, because one often covers for the other.
-    const pools = Math.ceil(left.length / POOL);
+    const pools = Math.ceil(left.length / Number(options.pool));
     for (const pool of Map.groupBy(left, (_, index) => index % pools).values()) await search(test, pool);
   }
 }
