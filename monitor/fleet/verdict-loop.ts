@@ -1,5 +1,6 @@
-import type { CacheName } from '../../common/ids.ts';
+import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { CacheState } from '../health/cache-state.ts';
@@ -9,7 +10,7 @@ import type { CombinedStates } from '../peers/combined-states.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { PollReview, Response } from '../pipeline/poll-review.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
-import type { PathTime } from '../poll/path-time.ts';
+import { PathTime } from '../poll/path-time.ts';
 import type { ExtraPolls } from './extra-polls.ts';
 import type { GroupPeering } from './peering/group-peering.ts';
 import type { VerdictsPlan } from './plans/verdicts-plan.ts';
@@ -55,6 +56,8 @@ const copyOf = ({ monitored, phase, verdict, decided, hold }: CacheState): Local
 export class VerdictLoop implements Verdicts, PollReview {
   readonly known: Verdicts['known'];
   readonly #options: VerdictLoopOptions;
+  /** The pollers write into these, so the state machine does not have them. */
+  readonly #pathTimes = new Map<CachegroupName, PathTime>();
   #found: Actors | undefined;
 
   constructor(options: VerdictLoopOptions) {
@@ -68,6 +71,7 @@ export class VerdictLoop implements Verdicts, PollReview {
     states.takeChanges();
     const isStarting = !states.isLocalComplete;
     this.#step({ kind: 'config', config, polling, newNames, states: states.sorted.map(copyOf), isStarting });
+    keepOnly(this.#pathTimes, config.owners);
   }
 
   run(input: Input): void {
@@ -99,7 +103,12 @@ export class VerdictLoop implements Verdicts, PollReview {
   }
 
   pathTo(cache: CacheName): PathTime | undefined {
-    return this.known.network.pathTo(cache);
+    const { known } = this;
+    const { cachegroup } = known.caches.get(cache) ?? {};
+    if (cachegroup === undefined) return undefined;
+    const toOwnerMs = (): number =>
+      Math.max(0, ...known.ownersOf(cachegroup).map((owner) => known.roster.roundTripTo(owner)));
+    return getOrCreate(this.#pathTimes, cachegroup, () => new PathTime(toOwnerMs));
   }
 
   isDead(cache: CacheName): boolean {
@@ -148,7 +157,10 @@ export class VerdictLoop implements Verdicts, PollReview {
         const { poll: running, isKnownDead } = effect;
         const { cache, family, opinion } = running;
         const request = { cache, family, isProbe: false, isKnownDead, onRetry: () => this.#retry(running) };
-        return extraPolls.send(request, (poll) => this.run({ kind: 'opinion-polled', opinion, poll }));
+        return extraPolls.send(request, (result) => {
+          const poll = result && { ...result, roundTripMs: this.pathTo(cache)?.roundTripMs };
+          this.run({ kind: 'opinion-polled', opinion, poll });
+        });
       }
       case 'ask':
         return groups.pollEarly(effect.groups);

@@ -154,4 +154,6 @@ export interface ScheduledPoll extends PollEnd, Pick<ParsedPoll, 'cache' | 'fami
 
 export interface ExtraPollResult extends PollEnd {
   readonly evaluation: PollEvaluation;
+  /** The round trip to the cache, as in `PathTime`. */
+  readonly roundTripMs?: number | undefined;
 }

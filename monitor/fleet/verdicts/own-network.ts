@@ -1,10 +1,9 @@
 /** See "The own network" in docs/internals/distributed-mode.md. */
 
-import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
+import type { CachegroupName, GroupName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { reachedCache } from '../../pipeline/poll-review.ts';
-import { PathTime } from '../../poll/path-time.ts';
 import { CatchUp } from './catch-up.ts';
 import { FAMILIES } from './families.ts';
 import { type LiveCachegroup, liveCachegroups } from './live-cachegroups.ts';
@@ -24,7 +23,6 @@ type Known = Records & { readonly uplink: Uplink };
 const ONE_IN = 3;
 
 interface Cachegroup {
-  readonly pathTime: PathTime;
   readonly fastestPolls: RecentMinimum;
   /** The responses of its caches, by the start of the poll, and the first one after their last gap. */
   readonly responses: Moments;
@@ -83,11 +81,6 @@ export class OwnNetwork {
   /** Makes the next result use the latest answers of other monitors. */
   reset(): void {
     this.#live = null;
-  }
-
-  pathTo(name: CacheName): PathTime | undefined {
-    const cache = this.#known.caches.get(name);
-    return cache && this.#recordOf(cache.cachegroup).pathTime;
   }
 
   /** Records what a poll or a probe says about the network. */
@@ -255,15 +248,7 @@ export class OwnNetwork {
   }
 
   #recordOf(cachegroup: CachegroupName): Cachegroup {
-    return this.#cachegroups.get(cachegroup) ?? this.#addCachegroup(cachegroup);
-  }
-
-  #addCachegroup(cachegroup: CachegroupName): Cachegroup {
-    const known = this.#known;
-    const toOwnerMs = (): number =>
-      Math.max(0, ...known.ownersOf(cachegroup).map((owner) => known.roster.roundTripTo(owner)));
     return getOrCreate(this.#cachegroups, cachegroup, () => ({
-      pathTime: new PathTime(toOwnerMs),
       fastestPolls: new RecentMinimum(),
       responses: new Moments(),
       steadyMs: NEVER,

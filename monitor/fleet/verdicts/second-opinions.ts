@@ -118,12 +118,11 @@ export class SecondOpinions {
   }
 
   /** Applies the limits on time as a scheduled poll from far away does. */
-  #evaluate(address: Address, { evaluation, durationMs }: ExtraPollResult): PollEvaluation {
+  #evaluate(address: Address, { evaluation, durationMs, roundTripMs = 0 }: ExtraPollResult): PollEvaluation {
     if (evaluation.kind === 'error') return evaluation;
     const { cache, family, observations } = address;
     // The time of a long path must not excuse a body that was too slow for the cache's poller too.
-    const limitMs =
-      cache.timeoutMs + ROUND_TRIPS * (this.#known.network.pathTo(cache.name)?.roundTripMs ?? 0);
+    const limitMs = cache.timeoutMs + ROUND_TRIPS * roundTripMs;
     const isTooSlow = ({ isScheduled, verdict }: Observation): boolean =>
       isScheduled && findingsOf(verdict.cause).isTooSlow === true;
     if (durationMs > limitMs && observations.some(isTooSlow))
