@@ -73,6 +73,7 @@ function continues(previous: CalmCache | undefined, next: CalmCache | undefined)
   return (
     b.index === a.index + (a.block?.caches.length ?? 1) &&
     a.cachegroup === b.cachegroup &&
+    // The timeout decides when their observations expire.
     a.timeoutMs === b.timeoutMs &&
     (a.state.monitored.protection === undefined) === (b.state.monitored.protection === undefined) &&
     a.addresses.length === b.addresses.length &&

@@ -13,6 +13,7 @@ export class Moments {
     if (this.#times.push(timeMs) > 2000) this.#times = this.#times.slice(1000);
   }
 
+  /** `latestMs` spares each failure of an outage the search. */
   hasAny(fromMs: number, untilMs: number): boolean {
     return (
       this.latestMs >= fromMs && this.#times.findLast((ms) => ms >= fromMs && ms <= untilMs) !== undefined
