@@ -152,9 +152,7 @@ class TrackedAddress {
   hasSameEvidence(other: Address): boolean {
     const [mine, theirs] = [this.#evidence, (other as TrackedAddress).#evidence];
     return (
-      this.family === other.family &&
       mine.decision.by === theirs.decision.by &&
-      mine.last === theirs.last &&
       mine.answeredMs === theirs.answeredMs &&
       mine.measuredMs === theirs.measuredMs &&
       mine.observations.length === theirs.observations.length &&

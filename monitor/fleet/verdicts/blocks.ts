@@ -25,7 +25,7 @@ class CalmBlock implements Block {
   isRenewedBy(family: Address['family'], next: PlainObservation): boolean {
     const address = this.first.addresses.find((one) => one.family === family);
     const known = address?.observations.find(({ observer }) => isSameMonitor(observer, next.observer));
-    return known !== undefined && known.pollsBoth === next.pollsBoth && !differs(next, known);
+    return known !== undefined && !differs(next, known);
   }
 
   publish(verdict: ReceivedVerdict, verdicts: Map<CacheName, ReceivedVerdict>): void {

@@ -2,8 +2,8 @@
 
 import type { Measurement } from '../../health/cause.ts';
 import { findingsOf } from '../../health/findings.ts';
-import { isUnmeasured } from '../../health/overload.ts';
-import { sameVerdict, type Verdict } from '../../health/verdict.ts';
+import { hasSameFamilies, isUnmeasured } from '../../health/overload.ts';
+import type { Verdict } from '../../health/verdict.ts';
 import type { MonitorId, Observer } from './roster-rows.ts';
 import { MAX_DELAY_MS } from './timing.ts';
 
@@ -85,8 +85,6 @@ export const differs = (a: PlainObservation, b: PlainObservation): boolean =>
   a.isScheduled !== b.isScheduled ||
   a.lacks?.length !== b.lacks?.length ||
   hasLatePoll(a) !== hasLatePoll(b) ||
-  (a.result === 'healthy' &&
-    a.verdict !== b.verdict &&
-    !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
+  (a.result === 'healthy' && !hasSameFamilies(a.verdict, b.verdict));
 
 const hasLatePoll = ({ sinceMs, atMs }: PlainObservation): boolean => sinceMs !== null && sinceMs > atMs;
