@@ -150,14 +150,8 @@ class TrackedAddress {
 
   /** Returns true if the same summaries are all that is known of both addresses. */
   hasSameEvidence(other: Address): boolean {
-    const [mine, theirs] = [this.#evidence, (other as TrackedAddress).#evidence];
-    return (
-      mine.decision.by === theirs.decision.by &&
-      mine.answeredMs === theirs.answeredMs &&
-      mine.measuredMs === theirs.measuredMs &&
-      mine.observations.length === theirs.observations.length &&
-      mine.observations.every((one) => theirs.observations.includes(one))
-    );
+    const [mine, theirs] = [this.observations, other.observations];
+    return mine.length === theirs.length && mine.every((one) => theirs.includes(one));
   }
 
   /** From now on, each observation and each review of `first` also applies to this address. */

@@ -75,7 +75,6 @@ function continues(previous: CalmCache | undefined, next: CalmCache | undefined)
     a.cachegroup === b.cachegroup &&
     // The timeout decides when their observations expire.
     a.timeoutMs === b.timeoutMs &&
-    (a.state.monitored.protection === undefined) === (b.state.monitored.protection === undefined) &&
     a.addresses.length === b.addresses.length &&
     a.addresses.every((address, at) => address.hasSameEvidence(b.addresses[at] as Address))
   );
