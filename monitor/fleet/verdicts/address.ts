@@ -367,10 +367,9 @@ class TrackedAddress {
     return result === 'healthy' && row === 'down' && atMs + HOP_MS < (by?.sinceMs ?? NEVER);
   }
 
-  /** Returns true if only one of two unhealthy results is an overload, which a minimum may keep. */
+  /** Returns true if only one of two results is an overload, which a minimum may keep. */
   #hasOtherLevel(a: Observation, b: Observation): boolean {
     const { monitored } = this.cache.state;
-    if (a.result !== 'unhealthy' || monitored.protection === undefined) return false;
     return levelOver(a.verdict, this.family, monitored) !== levelOver(b.verdict, this.family, monitored);
   }
 }
