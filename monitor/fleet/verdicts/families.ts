@@ -35,7 +35,7 @@ function follows({ address }: AddressVerdict, { address: leader, by }: AddressVe
   const { row } = leader.decision;
   // A last state that covers both families beats a guess about one of them.
   if (row === 'unknown' && address.last === null) return by.result === 'healthy' || by.pollsBoth !== true;
-  if (address.decision.row === 'unknown' && row === 'no-state') return false;
+  if (row === 'no-state') return false;
   // A failure shows that this family is broken only if the same monitor gets an answer over the other.
   const isMeasured = address.observations.some(
     (one) =>
