@@ -56,7 +56,7 @@ export class OpinionQueue {
     };
     const room = Math.max(0, maxRunning - this.#running.size);
     for (const address of interleaved(urgent, room)) startOnce(address);
-    for (const address of later.sort((a, b) => startedMs(a) - startedMs(b) || 0)) {
+    for (const address of later.sort((a, b) => startedMs(a) - startedMs(b))) {
       if (this.#running.size >= maxRunning / 2) break;
       startOnce(address);
     }
@@ -66,7 +66,6 @@ export class OpinionQueue {
 
 /** Returns up to `limit` addresses, from each cachegroup in turn, so that a dead one cannot crowd out the others. */
 export function interleaved(addresses: readonly Address[], limit: number): readonly Address[] {
-  if (addresses.length <= limit) return addresses;
   const counts = new Map<string, { count: number }>();
   const ranked = addresses.map((address) => ({
     address,

@@ -139,7 +139,8 @@ export class OwnPolls {
     const cache = this.#known.caches.get(name);
     for (const address of cache !== undefined && hasOwnVerdict(cache.state) ? cache.addresses : []) {
       const draft = this.#early.get(address);
-      if (draft !== undefined && this.#early.delete(address)) this.#observe(address, draft);
+      this.#early.delete(address);
+      if (draft !== undefined) this.#observe(address, draft);
     }
   }
 
@@ -170,7 +171,8 @@ export class OwnPolls {
   }
 
   #forgetFailures(address: Address): void {
-    if (this.#failures.delete(address)) this.#unconfirmed.delete(address);
+    this.#failures.delete(address);
+    this.#unconfirmed.delete(address);
   }
 
   /** Confirms the failures whose proof has arrived since they ended. */
@@ -198,7 +200,7 @@ export class OwnPolls {
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
     failures.latestMs = nowMs;
     if (!lacksResponse(response)) failures.isConfirmed = true;
-    else if (wasConfirmed && this.#needsNewProof(address)) failures.isConfirmed = false;
+    else if (this.#needsNewProof(address)) failures.isConfirmed = false;
     const isUrgent = !this.#confirm(address, failures, nowMs) && failures.polls.failed <= URGENT_FAILURES;
     const needsProof = isUrgent || (failures.hadNetwork && !failures.isConfirmed);
     if (needsProof) this.#unconfirmed.set(address, nowMs + cache.timeoutMs);
