@@ -122,6 +122,7 @@ export class OwnPolls {
     let isConfirmed = false;
     if (result === 'failed') ({ sinceMs, isConfirmed } = this.#failed(address, poll, atMs));
     else this.#forgetFailures(address);
+    // Without this time, the last healthy answer of a dead member would outweigh an overload.
     if (result === 'unhealthy') sinceMs = own?.result === result ? Math.min(own.sinceMs ?? atMs, atMs) : atMs;
     const draft = { ...poll, isConfirmed, atMs, sinceMs: sinceMs === null ? null : Math.min(sinceMs, atMs) };
     this.#early.delete(address);
@@ -236,6 +237,7 @@ export class OwnPolls {
   #needsNewProof({ cache }: Address): boolean {
     const { network, config, pace, nowMs } = this.#known;
     if (config.protocol !== 'pessimistic') return false;
+    // A shortage of CPU must not let the proof outlast the start of the 503.
     if (network.isCutOff) return true;
     const fromMs = nowMs - pace.longer(maxSilenceMs(config));
     return !network.worked(cache.cachegroup, { fromMs, untilMs: nowMs, silentMs: fromMs });

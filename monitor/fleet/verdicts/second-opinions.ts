@@ -81,6 +81,7 @@ export class SecondOpinions {
     if (poll === null || !this.#isCurrent(address, poll.endMs - poll.durationMs)) return;
     const evaluation = this.#evaluate(address, poll);
     const result = opinionResult(address, evaluation, config.pollingProtocol, wallMs);
+    // Neither a firewall's error page nor a poll without the network shows that the path works.
     this.#own.recordResponse(address, poll, result.result !== 'failed' && poll.response === 'some');
     if (this.#damp(address, evaluation))
       this.#own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallMs });
