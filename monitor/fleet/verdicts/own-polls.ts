@@ -246,7 +246,7 @@ export class OwnPolls {
   #confirmLater(address: Address, nowMs: number): void {
     const { own } = address;
     const failures = this.#failures.get(address);
-    if (own?.result !== 'failed' || failures?.isConfirmed !== false || failures.polls.failed === 0) return;
+    if (own?.result !== 'failed' || failures?.isConfirmed !== false) return;
     const { hadNetwork } = failures;
     if (this.#confirm(address, failures, nowMs)) {
       this.#unconfirmed.delete(address);
