@@ -99,6 +99,7 @@ export class OwnNetwork {
       this.#anyCache.add(workedMs);
       this.cachesReached(nowMs);
     } else if (uplink.isFromHost(cachegroup, poll)) {
+      // The refusal may be that of a retry, after an outage.
       if (response === 'refused') workedMs = endMs;
       record.handshakes.add(workedMs);
     } else return;
@@ -171,6 +172,7 @@ export class OwnNetwork {
     const workedMs = Math.max(beyondMs, this.#guessedMs(sample));
     const silent = this.#liveCachegroups().filter(({ silentMs }) => (silentMs ?? NEVER) > workedMs);
     const left = sample?.filter((one) => !silent.includes(one)) ?? [];
+    // A third may only be waiting for its next polls. A false alarm would delay the verdicts on the others.
     if (left.length > 0 && ONE_IN * left.length >= (sample?.length ?? 0)) return [];
     if (silent.length > 0) this.#lostMs = nowMs;
     // A proof may still be on its way.

@@ -204,6 +204,7 @@ export class Roster {
 
   /** Returns true if a monitor's reports have stopped. Its polls no longer count, so deputies poll its caches. */
   isSilent({ heardMs, group }: Observer): boolean {
+    // A group that is not in the plan yet always seems silent, so its monitors' own news counts too.
     return heardMs < this.#since.monitorMs || (heardMs < this.#since.groupMs && this.isGroupSilent(group));
   }
 
