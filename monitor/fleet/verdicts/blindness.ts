@@ -36,8 +36,7 @@ export class Blindness {
   review(): void {
     const { caches, nowMs } = this.#known;
     this.#reviewUplink();
-    const reason =
-      this.#reviewIsolation() ?? (this.uplinkProblem && this.#lacksMajority() ? this.uplinkProblem : null);
+    const reason = this.#reviewIsolation() ?? (this.#lacksMajority() ? this.uplinkProblem : null);
     if (reason !== null) {
       this.reason = reason;
       this.#catchUp.restart(this.#known);
