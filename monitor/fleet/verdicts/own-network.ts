@@ -70,11 +70,9 @@ export class OwnNetwork {
     if (wasConnected && isStricter) this.#reachedMs = nowMs;
   }
 
-  /** Forgets the cachegroups that have left the CDN. */
+  /** Forgets the cachegroups that have no monitored caches. */
   configure(): void {
-    const { caches, config } = this.#known;
-    const online = new Set(config.onlineCaches.map(({ cachegroup }) => cachegroup));
-    keepOnly(this.#cachegroups, { has: (one) => caches.byCachegroup.has(one) || online.has(one) });
+    keepOnly(this.#cachegroups, this.#known.caches.byCachegroup);
     this.reset();
   }
 
