@@ -27,7 +27,7 @@ export class DeadCachegroups {
       if (![...deaths.keys()].every(isCurrent)) this.#deaths.delete(path);
   }
 
-  /** Notes that a failure has taken a healthy cache down. */
+  /** Notes that a failure has taken a healthy cache down. A dead exporter says nothing about the other caches. */
   add(address: Address, failure: Observation): void {
     const { path, cache } = address;
     const deaths = this.#deaths.get(path) ?? new Map<Address, Observation>();

@@ -56,7 +56,7 @@ export class Deputies {
     return this.#rankedFor(address).find(({ group }) => group === monitor.group) === monitor;
   }
 
-  /** Returns the earliest `silentSinceMs` in the cachegroup of an address, over the same IP family. */
+  /** Returns the earliest `silentSinceMs` in a cachegroup. Another IP family or a drained cache would make it old. */
   firstSilenceMs({ cache, path }: Address): number | null {
     return getOrCreate(this.#silences, path, () => {
       const addresses = this.#known.caches.inCachegroup(cache.cachegroup).flatMap((one) => one.addresses);

@@ -31,7 +31,7 @@ export class Paths {
     const known = paths.get(key) ?? NO_PATH;
     const answeredMs = Math.max(known.answeredMs, news.answeredMs ?? NEVER);
     const [one, other] = [known.failingMs, news.failingMs].filter((ms) => ms != null && ms > answeredMs);
-    // Reports of the same failure differ a little. Of two separate failures, the earlier one counts.
+    // Reports of one failure differ a little, and must not move it back. Of two separate failures, the earlier counts.
     const choose = Math.abs((one ?? 0) - (other ?? 0)) < MAX_DELAY_MS ? Math.max : Math.min;
     const failingMs = one == null ? null : choose(one, other ?? one);
     const isCurrent = answeredMs === news.answeredMs;
@@ -75,7 +75,7 @@ export class Paths {
     return !this.#answers.has(key);
   }
 
-  /** Returns true if a monitor fails on a path, and another has had an answer since that began. */
+  /** Returns true if a monitor fails on a path, and another has had an answer since, even if their times are off. */
   hasLost({ paths }: Observer, key: string): boolean {
     const failingMs = paths.get(key)?.failingMs ?? null;
     return failingMs !== null && this.lastAnswerMs(key) > failingMs + 2 * HOP_MS;

@@ -68,6 +68,7 @@ export class Probes {
   /** Probes a cachegroup every half minute, unless it is near and answers this monitor's polls. */
   tick(): void {
     const { self, caches, network, uplink, config, pace, nowMs } = this.#known;
+    // Without other groups, only answers of caches can confirm the failure of a dead one.
     const needsProof =
       network.hearsNoGroup &&
       [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
