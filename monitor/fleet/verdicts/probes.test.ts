@@ -223,4 +223,12 @@ describe('when all polled caches are dead', () => {
     const { length } = probesIn(outage(true), 20 * INTERVAL_MS, 'a-0', 'a2');
     assert.ok(length >= 1 && length <= 20, `${length} probes in 20 intervals`);
   });
+
+  it('an ONLINE cache that answers shows that the network works, so routers get no 503 now and then', () => {
+    const fleet = outage(false);
+    assert.equal(
+      fleet.until(() => fleet.monitors.some(({ refusal }) => refusal !== null)),
+      Infinity,
+    );
+  });
 });

@@ -1,4 +1,4 @@
-import type { CachegroupName } from '../../../common/ids.ts';
+import type { CachegroupName, CacheName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { stableHash } from '../../../common/strings.ts';
@@ -46,11 +46,14 @@ export class Probes {
   readonly #nextIndexes = new Map<string, number>();
   #targets: readonly { key: string; family: Family; members: readonly ObservedCache[] }[] = [];
   #turn: number;
+  /** `#probeAny` tries the caches in turn. It stays with one that answers, or a 503 would come and go. */
+  #anyTurn: number;
+  #answered: CacheName | null = null;
 
   constructor(known: Knowledge) {
     this.#known = known;
     // Each monitor probes other caches.
-    this.#turn = stableHash(known.self.name);
+    this.#turn = this.#anyTurn = stableHash(known.self.name);
   }
 
   /** Follows the cachegroups of a new config. */
@@ -119,12 +122,13 @@ export class Probes {
       this.#probeLatest((one) => one !== cachegroup && uplink.isFar(one) === true);
   }
 
-  record({ cachegroup, family, sentMs, wasFailing }: SentProbe, poll: ExtraPollResult | null): void {
+  record({ cache, cachegroup, family, sentMs, wasFailing }: SentProbe, poll: ExtraPollResult | null): void {
     if (poll === null || poll.response === 'unsent') return;
     const { self, paths, network } = this.#known;
     const key = pathKey(family, cachegroup);
     const isUsable = poll.evaluation.kind !== 'error';
     network.cachePolled(cachegroup, poll, isUsable);
+    if (isUsable) this.#answered = cache;
     const probed = this.#paths.get(key);
     if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;
     const { answeredMs = NEVER, failingMs = null, probeMs: lastMs = 0 } = self.paths.get(key) ?? {};
@@ -169,7 +173,8 @@ export class Probes {
     if (this.#probeLatest((one) => one !== except)) return;
     const firsts = [...caches.byCachegroup.values()].flatMap((members) => members.slice(0, 1));
     const all = [...config.onlineCaches, ...firsts].filter(({ cachegroup }) => cachegroup !== except);
-    const cache = all[this.#turn++ % all.length];
+    const cache = all.find(({ name }) => name === this.#answered) ?? all[this.#anyTurn++ % all.length];
+    this.#answered = null;
     if (cache !== undefined) for (const family of cache.families) this.#probe(cache, family);
   }
 
