@@ -65,7 +65,7 @@ export class Probes {
     const paths = { has: (key: string) => byCachegroup.has(cachegroupOf(key)) };
     keepOnly(this.#paths, paths);
     keepOnly(this.#nextIndexes, paths);
-    keepOnly(this.#testedMs, { has: (one) => typeof one === 'symbol' || byCachegroup.has(one) });
+    this.#testedMs.clear();
   }
 
   /** Probes a cachegroup every half minute, unless it is near and answers this monitor's polls. */
