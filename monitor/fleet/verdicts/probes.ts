@@ -205,7 +205,7 @@ export class Probes {
     const first = this.#nextIndexes.get(key) ?? this.#turn++;
     for (let step = 0; step < Math.min(MAX_TRIED, members.length); step++) {
       const cache = members[(first + step) % members.length];
-      if (cache === undefined || cache === except || !cache.families.includes(family)) continue;
+      if (cache === undefined || cache === except) continue;
       const address = cache.addresses.find((one) => one.family === family);
       const by = address?.decision.by ?? null;
       const isAlive = address?.doubtMs === null && (by === null || isAnswer(by));
