@@ -86,7 +86,6 @@ export class OpinionRequests {
     const requests = new Map<Address, OpinionRequest>();
     const [urgent, lasting]: [Address[], Address[]] = [[], []];
     const add = (address: Address, sinceMs: number, forMs: number, isUrgent: boolean): void => {
-      if (forMs <= 0 || !(isUrgent || isDeaf)) return;
       requests.set(address, [
         address.cache.name,
         address.family,
@@ -100,25 +99,24 @@ export class OpinionRequests {
       const { needsDeputies, doubtMs, deadlineMs, deputiesSinceMs, own, path } = address;
       const isUrgent = nowMs < deadlineMs;
       const isOwnNews =
-        isUrgent &&
-        own?.isScheduled === true &&
-        Math.max(deputiesSinceMs, doubtMs ?? NEVER) >= Math.floor(toldMs);
+        own?.isScheduled === true && Math.max(deputiesSinceMs, doubtMs ?? NEVER) >= Math.floor(toldMs);
       // A deputy that has missed this monitor's failure would not send its next answer early.
-      const needsRenewal = isUrgent && own?.result === 'failed' && address.decision.row === 'other';
-      if (!needsDeputies || !(isDeaf || isOwnNews || needsRenewal)) continue;
+      const needsRenewal = own?.result === 'failed' && address.decision.row === 'other';
+      if (!needsDeputies || !(isDeaf || (isUrgent && (isOwnNews || needsRenewal)))) continue;
       const isDeputy = deputies.of(address).some(({ group }) => group === to || relay.includes(group));
       if (!isDeputy && (paths.has(path) || silentSinceMs(address) === null)) continue;
       paths.add(path);
       add(address, doubtMs ?? deputiesSinceMs, lifetimeMs, isUrgent);
     }
     for (const { address, sinceMs } of this.wanted()) {
-      const untilMs = this.#received.get(address)?.untilMs ?? nowMs;
       // A request loses some of its lifetime each time it is passed on, so that it cannot circle forever.
-      add(address, sinceMs, untilMs - nowMs - 2 * HOP_MS, nowMs - sinceMs < lifetimeMs / 2);
+      const forMs = (this.#received.get(address)?.untilMs ?? nowMs) - nowMs - 2 * HOP_MS;
+      const isUrgent = nowMs - sinceMs < lifetimeMs / 2;
+      if (forMs > 0 && (isUrgent || isDeaf)) add(address, sinceMs, forMs, isUrgent);
     }
-    const inTurn = [...lasting.splice(this.#turn % (lasting.length || 1)), ...lasting];
+    const inTurn = [...lasting.splice(this.#turn % lasting.length), ...lasting];
     return [...interleaved(urgent, MAX_OPINION_REQUESTS), ...inTurn]
       .slice(0, MAX_OPINION_REQUESTS)
-      .flatMap((address) => (requests.has(address) ? [requests.get(address) as OpinionRequest] : []));
+      .map((address) => requests.get(address) as OpinionRequest);
   }
 }
