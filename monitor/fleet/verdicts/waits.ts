@@ -81,6 +81,7 @@ function adjustWait(known: Knowledge, address: Address, sinceMs: number): void {
     address.moveDeadline(Math.min(deadlineMs, sinceMs + waitFor(known, address, 0)));
     return;
   }
+  // A deputy's earlier shortage of CPU must not shorten the usual wait.
   if (nowMs < deadlineMs) return;
   const pending = deputies
     .of(address)

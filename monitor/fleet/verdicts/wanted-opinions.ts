@@ -84,6 +84,7 @@ function tasksFor(
     (pace.isShortOfCpu && awaitsProbe && mayDecide && !isPolledLocally(cache.state));
   return {
     polls: !isPutOff && isDeputy(known, address),
+    // A deputy with a failing path stops polling a cache that is down, so only a probe shows that the path is back.
     probes:
       silentMs === null
         ? isFailingOn(self, path) && deputies.of(address).includes(self)
