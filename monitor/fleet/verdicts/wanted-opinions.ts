@@ -53,8 +53,7 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
 
     // A dead cache is down only when both families have failed, so a new doubt covers both.
     for (const one of isNew ? cache.addresses : [address])
-      if (tasks.polls)
-        wanted.push({ address: one, sinceMs, isRepeated: isRepeated && one === address, isFutile });
+      if (tasks.polls) wanted.push({ address: one, sinceMs, isRepeated, isFutile });
   }
   return {
     own: wanted.filter((one) => one.address.family !== config.missingFamily && isUseful(one)),
