@@ -91,10 +91,9 @@ function tasksFor(
   };
 }
 
-/** If no second opinions arrive, the next monitors join in, one after the other. */
+/** Pollers count too, with a rank of -1. If no second opinions arrive, the next monitors join in, one after the other. */
 function isDeputy({ self, deputies, config, nowMs }: Knowledge, address: Address): boolean {
   const { cache, observations, deputiesSinceMs, opinionMs } = address;
-  if (isPolledLocally(cache.state)) return true;
   const candidates = deputies.candidates(address);
   const rank = candidates.indexOf(self);
   if (rank < DEPUTIES) return true;
