@@ -38,6 +38,7 @@ export function cacheReach(
     if (lacking.length === 0) continue;
     counts.unanswered++;
     firstUnanswered ??= lacking.find(({ own }) => own !== null);
+    // Its own second opinions from before a takeover are no reason to stop a rollout.
     const others = lacking.flatMap(({ observations }) =>
       observations.flatMap(({ observer, result }) =>
         observer !== self && result === 'healthy' ? observer : [],

@@ -33,6 +33,7 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   // `CacheStates` derives the text of a cache that is out of service from whether it is available.
   if (row === 'status' && !by.isUndated)
     return { ...plain, verdict: { ...unreachedVerdict(monitored), isAvailable: isAnswer(by) } };
+  // An older monitor's text and a last state are final, and must not be quoted as a second opinion.
   if (row === 'status' || row === 'waiting') return plain;
   if (row !== 'down' && observations.every(isAnswer)) return row === 'other' ? withSlowPaths(plain) : plain;
   const failures = observations.filter((one) => !isAnswer(one));

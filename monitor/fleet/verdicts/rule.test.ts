@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, groupName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import { described } from '../../health/findings.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
-import { statusText } from '../../health/status-text.ts';
 import { monitoredCache } from '../../health/testing/builders.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import { type Address, newAddress } from './address.ts';
 import { haveMostDeputiesFailed } from './deputies.ts';
 import type { Observation } from './observation.ts';
-import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
 import { NEVER, newObserver, type Observer } from './roster-rows.ts';
 import { type Decision, decide, type Facts } from './rule.ts';
 import { HOP_MS, measuringMs, REQUEST_MS } from './timing.ts';
@@ -78,6 +76,7 @@ function assertRow(
 const [up, unhealthy, failed] = [poll(a0, 'healthy'), poll(a0, 'unhealthy'), poll(a0, 'failed')];
 const deputyUp = opinion(b0, 'healthy');
 const OVERDUE = { isOverdue: true };
+const NO_OPINIONS = { usesSecondOpinions: false };
 const PESSIMISTIC = { protocol: 'pessimistic', usesSecondOpinions: false } as const;
 
 describe('row "status"', () => {
@@ -96,6 +95,14 @@ describe('row "owner"', () => {
   it('takes the healthy answer if optimistic', () => assertRow([unhealthy, memberUp], {}, 'owner', memberUp));
   it('takes the unhealthy answer if pessimistic', () =>
     assertRow([unhealthy, memberUp], PESSIMISTIC, 'owner', unhealthy));
+  it('takes an overload before a withdrawal if optimistic, so that a minimum may keep the cache', () => {
+    const withdrawn = poll(a1, 'unhealthy', { verdict: verdictOf('REPORTED - system.notAvailable == true') });
+    assertRow([{ ...unhealthy, atMs: NOW - 1 }, withdrawn], {}, 'owner', { ...unhealthy, atMs: NOW - 1 });
+  });
+  it('ends an overload by the member that has exact rates, beside one that has just started', () =>
+    assertRow([LAST, { ...memberUp, lacks: ['rates'] }], { last: OVERLOAD }, 'owner', LAST));
+  it("takes a poll before an older member's verdict, which only seems newer", () =>
+    assertRow([LAST, { ...memberUp, isUndated: true }], {}, 'owner', LAST));
   it('takes the newest of equal answers', () => assertRow([LAST, memberUp], {}, 'owner', memberUp));
 });
 
@@ -109,6 +116,8 @@ describe('an answer that is followed by bad news', () => {
   });
   it("does not count after the wait if the same monitor's next poll is late", () =>
     assertRow([{ ...LAST, sinceMs: NOW }], OVERDUE, 'unknown', LAST));
+  it('does not count either if that poll began right after it', () =>
+    assertRow([{ ...LAST, sinceMs: LAST.atMs + 1 }], OVERDUE, 'unknown', LAST));
   it('counts if the news came at about the same time', () => {
     const times = { sinceMs: LAST.atMs + HOP_MS, atMs: LAST.atMs + REQUEST_MS };
     assertRow([LAST, { ...memberFailed, ...times }], OVERDUE, 'owner', LAST);
@@ -156,6 +165,8 @@ describe('a cache that was overloaded when its owner last reached it', () => {
     assertRow([failed, deputyUp], after(11), 'other', OVERLOAD);
     assertRow([failed, deputyUp], after(12), 'other', deputyUp);
   });
+  it('stays down for longer if the deputy can take over, and will measure it', () =>
+    assertRow([failed, opinion({ ...b0, takesOver: true }, 'healthy')], after(12), 'other', OVERLOAD));
   it('also stays down if it broke a threshold on statistics', () => {
     const last = {
       ...OVERLOAD,
@@ -185,6 +196,10 @@ describe('row "waiting"', () => {
     assert.deepEqual(decide(factsOf(allFailed, {})), { row: 'down', by: failed }));
   it('ignores failures from before the last answer', () =>
     assertRow(allFailed.with(2, opinion(c0, 'failed', { atMs: LAST.atMs })), {}, 'waiting', LAST));
+  it('applies to the first failed deputy of a silent owner', () =>
+    assertRow([opinion(b0, 'failed')], {}, 'waiting', LAST));
+  it('does not apply in a dead cachegroup', () =>
+    assertRow([failed], { cachegroupFailure: { ...failed, atMs: LAST.atMs } }, 'down', failed));
   it('ends when the time is over', () => assertRow([failed], OVERDUE, 'down', failed));
   it('does not apply without second opinions', () =>
     assertRow([failed], { usesSecondOpinions: false }, 'down', failed));
@@ -224,6 +239,14 @@ describe('row "down"', () => {
   it('outranks answers if pessimistic', () => assertRow([failed, memberUp], PESSIMISTIC, 'down', failed));
   it('does not outrank them with a failed second opinion', () =>
     assertRow([opinion(b0, 'failed'), memberUp], PESSIMISTIC, 'owner', memberUp));
+  it('does not outrank a healthy second opinion with a failed one', () =>
+    assertRow([opinion(c0, 'failed'), deputyUp], PESSIMISTIC, 'other', deputyUp));
+  it('does not outrank them with the failure of a stand-in that polls on', () =>
+    assertRow([poll(b0, 'failed'), memberUp], PESSIMISTIC, 'owner', memberUp));
+  it('names the deputy, and not a poller whose network may be at fault', () => {
+    const ofDeputy = opinion(b0, 'failed');
+    assertRow([{ ...failed, isConfirmed: false }, ofDeputy], PESSIMISTIC, 'down', ofDeputy);
+  });
   it('outranks them with a failed poll, even beside a failed second opinion', () =>
     assertRow([opinion(b0, 'failed'), failed, memberUp], PESSIMISTIC, 'down', failed));
 });
@@ -240,111 +263,86 @@ describe('rows "unknown" and "no-state"', () => {
     const moved = { ...stranger, hasEnded: true };
     assertRow([unconfirmed], moved, 'no-state', unconfirmed);
     assertRow([unconfirmed], { ...moved, isOwner: () => false }, 'no-state', null);
+    assertRow([{ ...LAST, observer: a1 }, unconfirmed], moved, 'no-state', unconfirmed);
   });
 });
 
-/** Returns what monitor `self` publishes. */
-function published(
-  observations: readonly Observation[],
-  changes: Partial<Facts> = {},
-  { self = c0, family = 'ipv4' as Family } = {},
-): AddressVerdict | null {
-  const facts = factsOf(observations, changes);
-  const monitored = monitoredCache({ status: facts.status as 'REPORTED' });
-  const cache = {
-    ...{ name: monitored.name, cachegroup: cachegroupName('lima'), state: { monitored } as CacheState },
-    ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0, block: null },
-  };
-  const address = {
-    ...newAddress(cache, family, NOW),
-    observations,
-    own: observations.find(({ observer }) => observer === self) ?? null,
-    decision: decide(facts),
-    lostPaths: observations.filter(({ result, isScheduled }) => result === 'failed' && isScheduled),
-  };
-  return addressVerdict(address as Address, facts.usesSecondOpinions);
-}
-
-describe('the published status', () => {
-  const [memberUp, bFailed, cFailed] = [poll(a1, 'healthy'), opinion(b0, 'failed'), opinion(c0, 'failed')];
-  const cases: readonly (readonly [
-    what: string,
-    result: AddressVerdict | null,
-    isAvailable: boolean,
-    text: string,
-  ])[] = [
-    ["the owner's answer", published([up]), true, TEXTS.healthy],
-    ['an answer beside a failed second opinion', published([up, bFailed]), true, TEXTS.healthy],
-    ['a wait', published([failed]), true, TEXTS.healthy],
-    ['a lost path', published([failed, deputyUp]), true, 'REPORTED - down from a, up from b: timed out'],
-    ["another member's failure", published([failed, memberUp]), true, TEXTS.healthy],
-    [
-      "this member's failure",
-      published([failed, memberUp], {}, { self: a0 }),
-      true,
-      'REPORTED - down from a-0, up from a-1: timed out',
-    ],
-    [
-      'an unhealthy second opinion',
-      published([failed, opinion(b0, 'unhealthy')]),
-      false,
-      'REPORTED - down from a, unhealthy from b (loadavg too high (30.00 > 25.00)): timed out',
-    ],
-    [
-      'an earlier overload',
-      published([failed, deputyUp], { last: OVERLOAD }),
-      false,
-      'REPORTED - overloaded when it last answered; down from a: timed out',
-    ],
-    [
-      'failures of all groups, the pollers first',
-      published([bFailed, opinion(a0, 'failed'), poll(c0, 'failed')]),
-      false,
-      'REPORTED - down from c, a, b: timed out',
-    ],
-    ['a failure of one group', published([failed], OVERDUE), false, 'REPORTED - timed out'],
-    [
-      'failures without second opinions',
-      published([failed, bFailed], PESSIMISTIC),
-      false,
-      'REPORTED - timed out',
-    ],
-    [
-      'a last state',
-      published([cFailed, bFailed], { ...OVERDUE, normallyReaches: () => false }),
-      true,
-      'REPORTED - available; last known state, the cache does not answer b, c',
-    ],
-  ];
-  for (const [what, result, isAvailable, text] of cases) {
-    it(`for ${what}`, () =>
-      assert.deepEqual([result?.verdict.isAvailable, statusText(result?.verdict)], [isAvailable, text]));
-  }
-
-  it('is missing without a state', () => assert.equal(published([], { last: null }), null));
-
-  it('names the group that reaches the cache only if the cache is healthy', () => {
-    assert.equal(published([failed, deputyUp])?.upFrom, 'b');
-    assert.equal(published([failed, opinion(b0, 'unhealthy')])?.upFrom, null);
+describe('a slow answer', () => {
+  const cause = described('REPORTED - queryTime too high', { overload: 'limit', isOnlySlow: true });
+  const slow = { ...unhealthy, verdict: { ...unhealthy.verdict, cause } };
+  const slowDeputy = (observer: Observer): Observation => ({ ...slow, observer, isScheduled: false });
+  it('waits for the deputies', () => assertRow([slow, slowDeputy(b0)], {}, 'waiting', LAST));
+  it("yields to a deputy's fast answer", () => assertRow([slow, deputyUp], {}, 'other', deputyUp));
+  it('decides once all deputies have polled', () =>
+    assertRow([slow, slowDeputy(b0), opinion(c0, 'failed')], {}, 'owner', slow));
+  it('decides when the time is over', () => assertRow([slow], OVERDUE, 'owner', slow));
+  it('decides immediately without second opinions', () => assertRow([slow], NO_OPINIONS, 'owner', slow));
+  it('shows that an overload is over, unless it is a second opinion', () => {
+    assertRow([slow, deputyUp], { last: OVERLOAD }, 'other', deputyUp);
+    assertRow([failed, slowDeputy(c0), deputyUp], { last: OVERLOAD }, 'other', OVERLOAD);
   });
+});
 
-  it('shows whether a cache that is out of service answers', () => {
-    const results = [up, failed].map((one) => published([one], { status: 'ADMIN_DOWN' })?.verdict);
-    assert.deepEqual(
-      results.map((verdict) => verdict?.isAvailable),
-      [true, false],
-    );
-    for (const verdict of results) assert.match(statusText(verdict), /^ADMIN_DOWN - /);
+describe('a cache whose exporter fails for only some monitors, while its service URL passes', () => {
+  const cause = described('no usable payload', { overload: 'unmeasured' });
+  const serving = (one: Observation): Observation => ({ ...one, verdict: { ...one.verdict, cause } });
+  const [ofMember, ofDeputy] = [serving(poll(a1, 'failed')), serving(opinion(b0, 'failed'))];
+  it('is up if a member has an answer', () => assertRow([up, ofMember], {}, 'owner', up));
+  it('may be kept by a minimum if optimistic', () => {
+    assertRow([failed, ofMember], NO_OPINIONS, 'down', ofMember);
+    assertRow([failed, ofDeputy], OVERDUE, 'down', ofDeputy);
   });
+  it('is not kept if pessimistic', () => assertRow([failed, ofMember], PESSIMISTIC, 'down', failed));
+  it('is not kept for a deputy if second opinions are off', () =>
+    assertRow([failed, ofDeputy], NO_OPINIONS, 'down', failed));
+  it("follows the owner's poll if the deputies agree", () =>
+    assertRow([ofMember, ofDeputy], OVERDUE, 'down', ofMember));
+});
 
-  it('is up if either IP family is, with the text of the latest poll', () => {
-    const parts = [published([failed], OVERDUE, { family: 'ipv6' }), published([LAST])] as AddressVerdict[];
-    for (const order of [parts, parts.toReversed()]) {
-      const { cause, ...flags } = cacheVerdict(order).verdict;
-      assert.deepEqual(flags, { isAvailable: true, ipv4Available: true, ipv6Available: false });
-      assert.equal(statusText({ cause }), 'REPORTED - timed out');
-    }
-    assert.equal(cacheVerdict([]).verdict.isAvailable, false);
+describe("an older owner's failure", () => {
+  const older = { ...failed, isUndated: true };
+  it('counts immediately, because it is late already', () => {
+    assertRow([older], {}, 'down', older);
+    assertRow([older, opinion(b0, 'failed')], {}, 'down', older);
+  });
+  it('waits for the deputies if a current member polls the cache too', () =>
+    assertRow([older, poll(a1, 'failed')], {}, 'waiting', LAST));
+});
+
+describe('a 403', () => {
+  const cause = described('bad HTTP status: 403', { isDenied: true });
+  const denied = opinion(b0, 'failed', { verdict: { ...failed.verdict, cause } });
+  it('takes no cache down that has never answered that group', () =>
+    assertRow([denied], { ...OVERDUE, hasAnswered: (group) => group === 'a' }, 'unknown', LAST));
+  it('counts if the cache has answered that group before', () =>
+    assertRow([denied], OVERDUE, 'down', denied));
+});
+
+describe("a deputy's answer while the owner is silent", () => {
+  const [earlier, cFailed] = [{ ...deputyUp, atMs: LAST.atMs }, opinion(c0, 'failed')];
+  const cIsBlocked = { ...OVERDUE, normallyReaches: (one: Observer) => one !== c0 };
+  it("ends with another deputy's failure", () => assertRow([earlier, cFailed], OVERDUE, 'down', cFailed));
+  it('outlasts the failure of a deputy behind a firewall', () =>
+    assertRow([earlier, cFailed], cIsBlocked, 'other', earlier));
+  it("ends with that deputy's unhealthy answer", () => {
+    const news = opinion(c0, 'unhealthy');
+    assertRow([earlier, news], cIsBlocked, 'other', news);
+  });
+});
+
+describe('without second opinions, a deputy', () => {
+  it('decides if the failing owner cannot tell whether its network works', () =>
+    assertRow([{ ...failed, isConfirmed: false }, deputyUp], NO_OPINIONS, 'other', deputyUp));
+  it('decides if a firewall has always blocked the owner', () =>
+    assertRow(
+      [failed, deputyUp],
+      { ...NO_OPINIONS, normallyReaches: (one) => one !== a0 },
+      'other',
+      deputyUp,
+    ));
+  it("brings no unhealthy cache back while its owner's next poll is only late", () => {
+    const last = { ...unhealthy, isConfirmed: false, atMs: LAST.atMs };
+    assertRow([last, deputyUp], { ...NO_OPINIONS, ...OVERDUE, last }, 'unknown', last);
   });
 });
 

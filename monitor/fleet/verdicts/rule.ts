@@ -165,6 +165,7 @@ export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
     const { sinceMs, atMs } = news;
     if (sinceMs === null || rankOf(news, facts) > rankOf(answer, facts)) return false;
     if (news === answer) return sinceMs > atMs;
+    // A deputy behind a firewall must not cancel the answers of the others.
     if (!news.isScheduled && !isAnswer(news) && !isAdmitted(news, facts)) return false;
     // Bad news that began at about the time of the answer overtakes it only if a later poll repeats it.
     const isRepeated = atMs > answer.atMs + REQUEST_MS;
