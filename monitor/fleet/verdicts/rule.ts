@@ -174,7 +174,7 @@ export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
 
 /** Returns the failure of the monitor that takes the cache down over the other IP family. */
 function failureOverBoth(failures: readonly Observation[], facts: Facts): Observation | undefined {
-  const other = failures.length === 0 ? null : facts.otherFamily();
+  const other = facts.otherFamily();
   if (other === null) return undefined;
   const { row, by } = firstRule({ ...other, otherFamily: () => null });
   return row === 'down' ? failures.find(({ observer }) => observer === by?.observer) : undefined;
@@ -193,9 +193,9 @@ const isAdmitted = ({ observer, verdict }: Observation, facts: Facts): boolean =
   facts.normallyReaches(observer) &&
   (!findingsOf(verdict.cause).isDenied || facts.hasAnswered(observer.group));
 
-/** Returns true if every monitor that is awaited has failed since the last answer. */
+/** Returns true if every monitor that is awaited has failed since the last answer. All observations must be failures. */
 function haveAllFailed({ observations, answeredMs, awaited }: Facts): boolean {
-  const failed = observations.filter((one) => !isAnswer(one) && one.atMs > answeredMs);
+  const failed = observations.filter(({ atMs }) => atMs > answeredMs);
   return awaited().every((monitor) => failed.some(({ observer }) => observer === monitor));
 }
 
