@@ -80,8 +80,7 @@ function firstRule(facts: Facts): Decision {
   const counting = failures.filter((one) => counts(one, facts));
   const counted = counting.find(({ isScheduled }) => isScheduled) ?? counting[0];
   // A stand-in polls on for a while after the owner is back, and its failures must not overrule another poller.
-  const overrules = (one: Observation): boolean =>
-    one.isScheduled && (answer?.isScheduled !== true || rankOf(one, facts) === OWNER);
+  const overrules = (one: Observation): boolean => rankOf(one, facts) === OWNER;
   const against = protocol === 'pessimistic' ? counting.find(overrules) : undefined;
   if (against !== undefined) return { row: 'down', by: against };
 
