@@ -134,8 +134,7 @@ export function cacheVerdict(parts: readonly AddressVerdict[]): {
 /** Puts an overload or an ejection over either family into the cause, where the protections find it. */
 function withProtection(verdict: Verdict, parts: readonly AddressVerdict[], cache: MonitoredCache): Verdict {
   const overloaded = parts.filter(
-    ({ by, address }) =>
-      by.result !== 'healthy' && levelOver(by.verdict, address.family, cache) === OVERLOADED,
+    ({ by, address }) => levelOver(by.verdict, address.family, cache) === OVERLOADED,
   );
   const has = (family: Family): boolean => overloaded.some(({ address }) => address.family === family);
   const usable = { ipv4Available: has('ipv4'), ipv6Available: has('ipv6') };
