@@ -6,9 +6,6 @@ import path from 'node:path';
 import { listProjectFiles, projectRoot } from '../project-files.ts';
 import { type Condition, without, withSwitches } from './conditions.ts';
 
-/** The type checker may need such a condition, although no test gets that far. */
-const NARROWS_TYPE = /undefined|null|typeof|\.kind\b/;
-
 const UNUSED_NAME = /TS(6133|6192|6196|6198)/;
 
 export class Copy {
@@ -29,8 +26,7 @@ export class Copy {
 
   /** Returns the conditions without which the types are wrong. Call it once the tests are over. */
   *neededByTypes(conditions: readonly Condition[]): Iterable<Condition> {
-    const left = conditions.filter(({ text }) => NARROWS_TYPE.test(text));
-    const byFile = [...Map.groupBy(left, ({ file }) => file).values()];
+    const byFile = [...Map.groupBy(conditions, ({ file }) => file).values()];
     // Each run tries one condition of every file.
     while (byFile.some(({ length }) => length > 0)) {
       const tried = byFile.flatMap((some) => some.pop() ?? []);
