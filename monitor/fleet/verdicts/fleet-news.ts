@@ -105,7 +105,7 @@ export class FleetNews {
     const { caches, effects, nowMs } = this.#known;
     const isNews = (address: Address): boolean =>
       address.isWaiting(nowMs) && [...(changes.get(address.path) ?? [])].some((one) => this.#reportsOn(one));
-    if (changes.size > 0 && [...caches.doubts].some(isNews)) effects.push({ kind: 'notify' });
+    if ([...caches.doubts].some(isNews)) effects.push({ kind: 'notify' });
   }
 
   /**

@@ -104,10 +104,8 @@ export class Reviews {
       if (hasOwnFailure && !keepsFinding)
         address.keepLastState({ ...part.by, result: 'unhealthy', verdict: part.verdict });
     }
-    const isNotable = ({ observations, decision, changedMs, needsDeputies }: Address): boolean =>
+    const isNotable = ({ observations, decision, changedMs }: Address): boolean =>
       decision.row !== 'owner' ||
-      needsDeputies ||
-      decision.by?.result !== 'healthy' ||
       nowMs - changedMs <= newsMs(config) ||
       observations.some((one) => one.observer.group === self.group || !isRoutine(one));
     caches.notable[cache.addresses.some(isNotable) ? 'add' : 'delete'](cache);
@@ -142,7 +140,7 @@ export class Reviews {
     const { row, by } = address.decision;
     if (by === null) return;
     if (row === 'down' && address.last?.result === 'healthy') this.#dead.add(address, by);
-    if (row !== 'no-state' && isAnswer(by)) address.keepLastState(by);
+    if (isAnswer(by)) address.keepLastState(by);
     else if (row === 'status' && by.isConfirmed && facts.normallyReaches(by.observer))
       address.endState(by.atMs);
   }
@@ -176,9 +174,7 @@ export class Reviews {
 
 /** Returns true if another group's routine polls are all that is known of a cache, and have been for a while. */
 const isCalm = ({ notable }: ObservedCaches, cache: ObservedCache): boolean =>
-  !notable.has(cache) &&
-  !isPolledLocally(cache.state) &&
-  cache.addresses.every(({ observations }) => observations.every(({ isUndated }) => !isUndated));
+  !notable.has(cache) && !isPolledLocally(cache.state);
 
 function observedBy({ layout }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
   const isTheirs = ({ observations }: Address): boolean =>
