@@ -39,7 +39,7 @@ export class Reviews {
     const verdicts = new Map<CacheName, ReceivedVerdict>();
     const calm: CalmCache[] = [];
     for (const cache of this.#recordsOf(caches)) {
-      // A second opinion may end after a snapshot has replaced its address.
+      // A failure may be confirmed after a snapshot has moved its cache, and must not take the new address down.
       if (known.caches.get(cache.name) !== cache) continue;
       const verdict = verdictToPublish(known, cache, this.#reviewCache(cache));
       if (verdict === null) continue;
@@ -100,6 +100,7 @@ export class Reviews {
       parts.push(part);
       // The owner may only have lost its path, so its last finding stays until the deputies have had their time.
       const keepsFinding = address.last?.result === 'unhealthy' && address.isWaiting(nowMs);
+      // The failure of a whole cachegroup is no last state, or one answer could not bring its other caches back.
       const hasOwnFailure = address.decision.row === 'down' && address.observations.includes(part.by);
       if (hasOwnFailure && !keepsFinding)
         address.keepLastState({ ...part.by, result: 'unhealthy', verdict: part.verdict });
@@ -139,8 +140,10 @@ export class Reviews {
     address.setDecision(decide(facts), self, config, nowMs);
     const { row, by } = address.decision;
     if (by === null) return;
+    // Caches that were down already must not make their cachegroup seem dead.
     if (row === 'down' && address.last?.result === 'healthy') this.#dead.add(address, by);
     if (isAnswer(by)) address.keepLastState(by);
+    // A cache that dies while it is drained must not return to service with its old state.
     else if (row === 'status' && by.isConfirmed && facts.normallyReaches(by.observer))
       address.endState(by.atMs);
   }

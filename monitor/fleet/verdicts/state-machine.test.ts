@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../../common/ids.ts';
 import { DOWN } from '../../health/verdict.ts';
 import { verdictsOf } from '../../testing/group-verdicts.ts';
 import type { Effect } from './messages.ts';
 import { StateMachine } from './state-machine.ts';
-import { catchUpMs } from './timing.ts';
+import { REPLIES } from './testing/script.ts';
+import { ScriptedFleet } from './testing/scripted-fleet.ts';
+import { catchUpMs, TICK_MS } from './timing.ts';
 
 const edge1 = cacheName('edge-1');
 const HTTP_ERROR = { kind: 'error', reason: 'bad HTTP status: 500' } as const;
@@ -100,4 +102,118 @@ it('asking whether the monitor is cut off does not end its catch-up', () => {
   network.catchUp.restart(known);
   assert.equal(network.cutOffReason(nowMs + catchUpMs(config)), null);
   assert.match(String(network.cutOffReason(nowMs)), /has not yet asked all/);
+});
+
+it('a monitor that has waited long for its first plan does not take the other groups for silent', () => {
+  const { self, steps } = verdictsOf('emea');
+  const { input, moment } = steps[0] ?? assert.fail();
+  const machine = new StateMachine(self);
+  const tickAt = (nowMs: number) => machine.step({ kind: 'tick', newsDelayMs: 0 }, { ...moment, nowMs });
+  for (let ms = 0; ms < 20_000; ms += TICK_MS) tickAt(ms);
+  assert.ok(input.kind === 'config');
+  machine.step({ ...input, config: { ...input.config, peerIntervalMs: 3000 } }, { ...moment, nowMs: 20_000 });
+  tickAt(20_000);
+  assert.equal(machine.known.roster.isGroupSilent(groupName('apac')), false);
+});
+
+it('a host without IPv6 does not test its network when a poll over IPv6 is late', () => {
+  const monitors = { 'a-0': { hostFamilies: new Set(['ipv4'] as const) } };
+  const fleet = new ScriptedFleet({ families: ['ipv4', 'ipv6'], monitors }).pass(1000);
+  const monitor = fleet.monitor('a-0');
+  const { length } = monitor.effects('ask');
+  monitor.verdicts.retried(cacheName('a1-0'), 'ipv6');
+  assert.equal(monitor.effects('ask').length, length);
+});
+
+describe('a wait for second opinions', () => {
+  /** a1-0 fails its owner, and the others need `delayMs` for their answer. */
+  function failOwner(fleet: ScriptedFleet, delayMs: number) {
+    const monitor = fleet.monitor('a-0');
+    fleet.replyTo = ({ cache, group }) =>
+      cache !== 'a1-0' ? 'healthy' : group === 'a' ? 'erroring' : { ...REPLIES.healthy, delayMs };
+    fleet.until(() => monitor.verdicts.known.caches.doubts.size > 0);
+    return monitor;
+  }
+
+  it("lasts for one deputy's slow answer, although another has failed", () => {
+    const fleet = ScriptedFleet.settled();
+    const monitor = failOwner(fleet, 1600);
+    const { replyTo } = fleet;
+    fleet.replyTo = (one) =>
+      one.cache === 'a1-0' && one.group === 'c' ? { ...REPLIES.erroring, delayMs: 1100 } : replyTo(one);
+    assert.equal(
+      fleet.until(() => monitor.down.length > 0, 3000),
+      Infinity,
+    );
+  });
+
+  it('outlasts a pause of the process, during which the answers have arrived unread', () => {
+    const fleet = ScriptedFleet.settled();
+    const monitor = failOwner(fleet, 500);
+    Object.assign(monitor.does, { tick: false, ask: false, poll: false });
+    fleet.pass(4000);
+    monitor.does.tick = true;
+    assert.deepEqual(fleet.pass(2 * TICK_MS).monitor('a-0').down, []);
+  });
+
+  it('ends even if it has begun before the first tick', () => {
+    const fleet = ScriptedFleet.settled();
+    fleet.kill('a-0');
+    const { does } = fleet.start('a-0');
+    does.tick = false;
+    const monitor = failOwner(fleet.pass(4000), 60_000);
+    does.tick = true;
+    assert.ok(fleet.until(() => monitor.down.includes('a1-0'), 5000) < Infinity);
+  });
+});
+
+describe('a monitor that has failed to poll a cache, and reaches nothing beyond its uplink,', () => {
+  const groups = {
+    a: { members: 1, cachegroups: { a1: 1 } },
+    b: { members: 1, cachegroups: { b1: 1 } },
+    c: { members: 1, cachegroups: {} },
+  };
+
+  /** a and b share the uplink. `hear` reports that it has worked for a group while the poll failed. */
+  function failUnconfirmed() {
+    const fleet = new ScriptedFleet({ groups, settings: { secondOpinionMs: 0 } });
+    const monitor = fleet.monitor('a-0');
+    fleet.roundTripMs = (one, other) => ((one === 'c') === (other === 'c') ? 1 : 100);
+    fleet.pass(15_000).canConnect = () => false;
+    fleet.replyTo = ({ group, cachegroup }) => (group === 'a' && cachegroup !== 'b1' ? 'silent' : 'healthy');
+    const own = () => monitor.verdicts.known.caches.find(cacheName('a1-0'), 'ipv4')?.own;
+    fleet.until(() => own()?.result === 'failed');
+    const timeMs = own()?.sinceMs ?? assert.fail();
+    const hear = (group: string): boolean => {
+      monitor.verdicts.run({ kind: 'uplink-worked', group: groupName(group), timeMs });
+      fleet.pass(2 * TICK_MS);
+      return monitor.down.includes('a1-0');
+    };
+    return { fleet, hear };
+  }
+
+  it('takes the cache down if the uplink has worked for a group that shares it', () => {
+    assert.equal(failUnconfirmed().hear('b'), true);
+  });
+
+  it('keeps it up if only the uplink of another group has worked', () => {
+    assert.equal(failUnconfirmed().hear('c'), false);
+  });
+
+  it('keeps it up if a snapshot has given it another port before that proof arrives', () => {
+    const { fleet, hear } = failUnconfirmed();
+    fleet.replan({ servers: { 'a1-0': { port: 8080 } } });
+    assert.equal(hear('b'), false);
+  });
+});
+
+it('an isolated monitor refuses routers, until a snapshot leaves nothing to poll', () => {
+  const fleet = ScriptedFleet.settled();
+  const monitor = fleet.monitor('a-0');
+  for (const name of ['b-0', 'c-0']) fleet.kill(name);
+  fleet.replyTo = ({ cachegroup }) => (cachegroup === 'a1' ? 'healthy' : 'silent');
+  assert.match(String(fleet.pass(20_000).monitor('a-0').refusal), /hears no other group/);
+  const names = monitor.states.sorted.map(({ monitored }) => monitored.name);
+  fleet.replan({ servers: Object.fromEntries(names.map((name) => [name, { status: 'ONLINE' }])) });
+  assert.ok(fleet.until(() => monitor.refusal === null, 10_000) < Infinity);
 });

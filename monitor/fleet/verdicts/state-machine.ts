@@ -99,7 +99,8 @@ export class StateMachine {
       case 'responded':
         return network.groupResponded(input);
       case 'uplink-worked':
-        return uplink.isBeyond(input.group) || network.uplinkWorked(input.timeMs);
+        if (!uplink.isBeyond(input.group)) network.uplinkWorked(input.timeMs);
+        return;
       case 'starting':
         this.#updateSelf();
         return roster.noteStarting(input.group, nowMs);
