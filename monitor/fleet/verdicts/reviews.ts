@@ -1,6 +1,5 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
-import { isPolledLocally } from '../../health/cache-state.ts';
 import type { Address, ObservedCache } from './address.ts';
 import { type CalmCache, publishInBlocks } from './blocks.ts';
 import { DeadCachegroups } from './dead-cachegroups.ts';
@@ -43,8 +42,8 @@ export class Reviews {
       if (known.caches.get(cache.name) !== cache) continue;
       const verdict = verdictToPublish(known, cache, this.#reviewCache(cache));
       if (verdict === null) continue;
-      if (cache.block !== null || isCalm(known.caches, cache)) calm.push({ cache, verdict });
-      else verdicts.set(cache.name, verdict);
+      if (known.caches.notable.has(cache)) verdicts.set(cache.name, verdict);
+      else calm.push({ cache, verdict });
     }
     publishInBlocks(calm, verdicts);
     if (verdicts.size > 0) known.effects.push({ kind: 'publish', verdicts });
@@ -174,10 +173,6 @@ export class Reviews {
     };
   }
 }
-
-/** Returns true if another group's routine polls are all that is known of a cache, and have been for a while. */
-const isCalm = ({ notable }: ObservedCaches, cache: ObservedCache): boolean =>
-  !notable.has(cache) && !isPolledLocally(cache.state);
 
 function observedBy({ layout }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
   const isTheirs = ({ observations }: Address): boolean =>
