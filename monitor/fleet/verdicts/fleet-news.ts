@@ -67,7 +67,7 @@ export class FleetNews {
   merge(news: Extract<Input, { kind: 'reported' | 'observed' }>): void {
     const { self, roster, caches, effects, nowMs } = this.#known;
     const isFirstHand = news.kind === 'observed';
-    const due = new Set(isFirstHand ? this.#cachesNamed(news.caches) : undefined);
+    const due = new Set<ObservedCache>();
     if (isFirstHand) this.#recordOlderAnswer(news.observations);
     let isNews = false;
     const store = (
@@ -82,7 +82,7 @@ export class FleetNews {
         if (isLastState) address.offerLastState(observation);
         else if (address.add(observation, self.group, nowMs))
           isNews ||= isFirstHand || this.#reportsOn(observer);
-        if (observation.isVerdict || address.observations !== before || address.last !== last) due.add(cache);
+        if (address.observations !== before || address.last !== last) due.add(cache);
       }
     };
     for (const observed of news.observations) {
