@@ -117,11 +117,8 @@ export class FleetNews {
     const isHidden = (cache: ObservedCache): boolean =>
       isInService(cache) && uplink.distanceOf(cache.cachegroup) === null;
     const answer = observations.find(
-      ({ caches, observation: { isVerdict, result, observer } }) =>
-        isVerdict &&
-        result === 'healthy' &&
-        observer.group !== self.group &&
-        this.#cachesNamed(caches).some(isHidden),
+      ({ caches, observation: { result, observer } }) =>
+        result === 'healthy' && observer.group !== self.group && this.#cachesNamed(caches).some(isHidden),
     )?.observation;
     if (answer === undefined || network.respondedMs === NEVER) return;
     network.cachesReached(answer.atMs);
