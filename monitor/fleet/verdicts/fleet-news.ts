@@ -45,11 +45,10 @@ export class FleetNews {
       monitor.takesOver = news.takesOver ?? monitor.takesOver;
     }
     for (const [key, path] of news.paths) paths.mergePath(monitor, key, path);
-    const { group, respondedMs, returnedMs } = monitor;
+    const { respondedMs, returnedMs } = monitor;
     network.cachesReached(respondedMs);
     // A cache's response from a time without news says nothing about this monitor's network.
-    if (group !== self.group && respondedMs >= returnedMs - roster.roundTripMs)
-      network.cacheRespondedElsewhere(respondedMs);
+    if (respondedMs >= returnedMs - roster.roundTripMs) network.cacheRespondedElsewhere(respondedMs);
   }
 
   /** Stores this monitor's observations, and reviews their caches. */
