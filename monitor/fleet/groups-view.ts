@@ -5,11 +5,11 @@ import type { Assignment } from './assignment/offers.ts';
 import type { AssignmentSources } from './assignment/sources.ts';
 import type { CacheOwnership } from './ownership/cache-ownership.ts';
 import type { GroupPeering } from './peering/group-peering.ts';
-import type { Knowledge } from './verdicts/knowledge.ts';
+import type { KnownToOthers } from './verdicts/knowledge.ts';
 import type { Roster } from './verdicts/roster.ts';
 
 interface GroupsState {
-  readonly known: Pick<Knowledge, 'unreachableCachegroups'> & { readonly roster: Pick<Roster, 'member'> };
+  readonly known: Pick<KnownToOthers, 'unreachableCachegroups'> & { readonly roster: Pick<Roster, 'member'> };
   readonly peering: Pick<GroupPeering, 'isReachable'>;
   readonly ownership: Pick<CacheOwnership, 'standIns'>;
   readonly sources: Pick<AssignmentSources, 'lastRefusal'>;

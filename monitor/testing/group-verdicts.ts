@@ -27,6 +27,9 @@ export class RecordedMachine extends StateMachine {
   }
 }
 
+/** Tests may use all of the state machine's knowledge. */
+export type OpenVerdicts = VerdictLoop & Pick<StateMachine, 'known'>;
+
 const groupOf = (name: string): AssignedGroup => ({
   name: groupName(name),
   cachegroups: name === apac ? [cachegroupName('cg-1')] : [],
@@ -87,7 +90,7 @@ export function verdictsOf(
     stalls: { stretch: 1 },
     findActors: actors,
     now: clock.now,
-  });
+  }) as OpenVerdicts;
   const older = new OlderMonitors({ verdicts });
   const reports = new ReportExchange({ key: self, verdicts, older, states, combined, onStatuses: ignore });
   verdicts.configure(groups.verdicts);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, monitorName } from '../../../common/ids.ts';
-import type { Knowledge } from '../../../monitor/fleet/verdicts/knowledge.ts';
+import type { KnownToOthers } from '../../../monitor/fleet/verdicts/knowledge.ts';
 import { askAll } from '../router.ts';
 import {
   assertDown,
@@ -217,7 +217,7 @@ it("/publish/DistributedPeerStates has the other group's verdict", async () => {
 });
 
 describe('the late news of an older monitor keeps its age', () => {
-  const addressIn = ({ caches }: Knowledge, name: string) =>
+  const addressIn = ({ caches }: KnownToOthers, name: string) =>
     caches.get(cacheName(name))?.addresses[0] ?? assert.fail();
 
   it('if it is the verdict of a member', async () => {

@@ -58,16 +58,14 @@ export class OlderMonitors {
     const observer = olderMonitor(group, name);
     const monitors = group === verdicts.known.self.group ? [observer] : [observer, olderMonitor(group)];
     verdicts.run({ kind: 'heard', monitors, timeMs: atMs });
-    const caches: CacheName[] = [];
     const observations: Observed[] = [];
     for (const [cacheName, { lastPollMs, ...verdict }] of answer) {
       const cache = verdicts.known.caches.get(cacheName);
       if (cache === undefined) continue;
-      caches.push(cacheName);
       observations.push(
         ...this.reader.readVerdict(cache, { observer, verdict, lastPollMs, atMs }).map(byName),
       );
     }
-    verdicts.run({ kind: 'observed', observations, caches });
+    verdicts.run({ kind: 'observed', observations });
   }
 }

@@ -4,7 +4,7 @@ import { type CachegroupName, type CacheName, type GroupName, monitorName } from
 import { keepOnly } from '../../../common/maps.ts';
 import type { Placement } from '../../../common/sites/split.ts';
 import { OWN_SITE, type SiteSplit } from '../reports/other-sites.ts';
-import type { Knowledge } from '../verdicts/knowledge.ts';
+import type { KnownToOthers } from '../verdicts/knowledge.ts';
 import { NEVER, type Observer } from '../verdicts/roster-rows.ts';
 import { maxSilenceMs, newsMs } from '../verdicts/timing.ts';
 import type { Responsibility, Takeover } from './responsibility.ts';
@@ -30,7 +30,7 @@ export interface TakeoverConfig {
 
 /** What this monitor knows of the other groups now. */
 export interface GroupNews {
-  readonly known: Readonly<Knowledge>;
+  readonly known: KnownToOthers;
   /** Returns true once a request to the site has ended, and the first ones to all others. */
   hasAsked(site: GroupName): boolean;
   /** Returns null if the site does not respond to this monitor. */

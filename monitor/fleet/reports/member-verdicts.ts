@@ -5,7 +5,7 @@ import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { DOWN, type Verdict } from '../../health/verdict.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from '../../peers/peer-answer.ts';
-import type { Knowledge } from '../verdicts/knowledge.ts';
+import type { KnownToOthers } from '../verdicts/knowledge.ts';
 import { type Layout, toRuns } from '../verdicts/layout.ts';
 import type { Report, ReportRequest } from './report-format.ts';
 import { readVerdict } from './report-reader.ts';
@@ -15,7 +15,7 @@ type Own = NonNullable<Report['own']>;
 
 /** Writes this monitor's verdicts. A member gets them again only when one has changed. */
 export class OwnVerdicts {
-  readonly #known: Pick<Knowledge, 'caches' | 'wallMs'>;
+  readonly #known: Pick<KnownToOthers, 'caches' | 'wallMs'>;
   readonly #served: () => readonly CacheState[] | null;
   #revision = 0;
   #layout = '';
@@ -23,7 +23,7 @@ export class OwnVerdicts {
   #verdicts: readonly (Verdict | null)[] = [];
 
   /** @param served returns the caches of `?raw`, or null while that route answers 503 */
-  constructor(known: Pick<Knowledge, 'caches' | 'wallMs'>, served: () => readonly CacheState[] | null) {
+  constructor(known: Pick<KnownToOthers, 'caches' | 'wallMs'>, served: () => readonly CacheState[] | null) {
     this.#known = known;
     this.#served = served;
   }

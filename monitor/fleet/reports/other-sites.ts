@@ -1,7 +1,7 @@
 import { type GroupName, groupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { groupOfSite, siteOfGroup } from '../../../common/sites/site-names.ts';
-import type { Knowledge } from '../verdicts/knowledge.ts';
+import type { KnownToOthers } from '../verdicts/knowledge.ts';
 import { nameOutside, type SitesConfig } from '../verdicts/places.ts';
 import type { Observer } from '../verdicts/roster-rows.ts';
 import { siteNewsMs } from '../verdicts/timing.ts';
@@ -23,10 +23,10 @@ export const OWN_SITE = groupName('');
  * sites, it passes everything on unchanged.
  */
 export class OtherSites {
-  readonly #known: Pick<Knowledge, 'config'>;
+  readonly #known: Pick<KnownToOthers, 'config'>;
   readonly #splits = new Map<GroupName, SiteSplit & { readonly heardMs: number }>();
 
-  constructor(known: Pick<Knowledge, 'config'>) {
+  constructor(known: Pick<KnownToOthers, 'config'>) {
     this.#known = known;
   }
 

@@ -66,7 +66,7 @@ export class ReportExchange {
     cursorOf = '',
   ): ReportRequest {
     const { verdicts } = this.#options;
-    verdicts.run({ kind: 'asking', group });
+    verdicts.run({ kind: 'asking', group, relay: wanted.relay });
     const { self, caches, requests } = verdicts.known;
     const request = {
       ...wanted,
@@ -76,7 +76,7 @@ export class ReportExchange {
       layout: caches.layout.hash,
       ...(verdicts.isUnsure && { wantsAnswers: true }),
       ...this.statuses.dates,
-      checks: requests.toSend(group, wanted.relay),
+      checks: requests.outgoing,
     };
     return this.sites.requestOut(group, request, cursorOf);
   }

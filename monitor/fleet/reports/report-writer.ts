@@ -11,7 +11,7 @@ import { statusText } from '../../health/status-text.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import { forReport, wantsEverything } from '../compat/older-verdicts.ts';
 import type { Address, ObservedCache } from '../verdicts/address.ts';
-import type { Knowledge } from '../verdicts/knowledge.ts';
+import type { KnownToOthers } from '../verdicts/knowledge.ts';
 import { toRuns } from '../verdicts/layout.ts';
 import { isAnswer, isRoutine, type Observation } from '../verdicts/observation.ts';
 import { hasAnswerSince } from '../verdicts/paths.ts';
@@ -42,7 +42,7 @@ interface Summary {
 
 /** Collects the rows that one monitor asks for. */
 export class ReportWriter {
-  readonly #known: Knowledge;
+  readonly #known: KnownToOthers;
   readonly #request: ReportRequest;
   /** The groups that the reader wants to hear of. */
   readonly #groups: ReadonlySet<string>;
@@ -60,7 +60,7 @@ export class ReportWriter {
   /** The paths on which a new answer shows that only single caches fail. */
   readonly #awaitedPaths = new Set<string>();
 
-  constructor(known: Knowledge, request: ReportRequest) {
+  constructor(known: KnownToOthers, request: ReportRequest) {
     const { self, roster, caches } = known;
     this.#known = known;
     this.#request = request;

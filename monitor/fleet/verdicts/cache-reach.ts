@@ -6,7 +6,7 @@ import { isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import { statusText } from '../../health/status-text.ts';
 import type { Address } from './address.ts';
-import type { Knowledge } from './knowledge.ts';
+import type { KnownToOthers } from './knowledge.ts';
 import { isAnswer } from './observation.ts';
 import type { Observer } from './roster-rows.ts';
 
@@ -15,7 +15,7 @@ const MAX_LISTED = 100;
 
 /** One answer is enough for a cache, so that flapping caches do not delay a rollout. */
 export function cacheReach(
-  { caches, self }: Pick<Knowledge, 'caches' | 'self'>,
+  { caches, self }: Pick<KnownToOthers, 'caches' | 'self'>,
   states: Pick<CacheStates, 'get'>,
 ): CacheReach {
   const counts = { answering: 0, unanswered: 0, missed: 0 };
@@ -24,7 +24,7 @@ export function cacheReach(
   let [firstUnanswered, firstMissed]: (Address | undefined)[] = [];
   const { records } = caches.layout;
   const isBlind = !records.some(({ addresses }) => addresses.some((one) => one.observations.some(isAnswer)));
-  // The caches that this monitor polls are in no block.
+  // The caches that this monitor polls are in no block, once it has a result.
   for (const { name, state, addresses, families, cachegroup } of records) {
     if (!isPolledLocally(state) || state.phase === 'unpollable' || state.monitored.status !== 'REPORTED')
       continue;

@@ -1,9 +1,12 @@
 import { Blindness } from './blindness.ts';
 import { Deputies } from './deputies.ts';
 import type { Effect, Input } from './messages.ts';
+import type { ObservedCaches } from './observed-caches.ts';
 import { OpinionRequests } from './opinion-requests.ts';
 import { OwnNetwork } from './own-network.ts';
+import type { Paths } from './paths.ts';
 import { Records } from './records.ts';
+import type { Roster } from './roster.ts';
 import { Uplink } from './uplink.ts';
 
 /** The state that all parts of the state machine share: the records, and what follows from them. */
@@ -17,9 +20,22 @@ export class Knowledge extends Records {
   effects: Effect[] = [];
 }
 
+/** What the rest of the monitor may read. It has no methods that change anything. */
+export type KnownToOthers = Readonly<
+  Omit<Records, 'roster' | 'paths' | 'caches'> & {
+    roster: Omit<Roster, 'configure' | 'register' | 'hear' | 'tick' | `note${string}`>;
+    paths: Omit<Paths, 'mergePath' | 'takeChanges' | 'prune'>;
+    caches: Readonly<Omit<ObservedCaches, 'apply' | 'update' | 'ensureAddress' | 'extendWaits'>>;
+    uplink: Pick<Uplink, 'own' | 'isBeyond'>;
+    network: Pick<OwnNetwork, 'beyondMs' | 'cutOffReason'>;
+    blindness: Readonly<Pick<Blindness, 'reason' | 'uplinkProblem'>>;
+    requests: Readonly<Pick<OpinionRequests, 'outgoing'>>;
+  }
+>;
+
 /** The state machine, as the adapters for other monitors see it. */
 export interface Verdicts {
-  readonly known: Readonly<Knowledge>;
+  readonly known: KnownToOthers;
   /** True while a new failure waits for proof that this monitor's network works. */
   readonly isUnsure: boolean;
   /** Runs one step, and carries out its effects. */

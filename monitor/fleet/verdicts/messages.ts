@@ -37,8 +37,8 @@ export type Input = Readonly<
   /** These two follow the effects `send-probe` and `send-opinion`. A poll is null if it says nothing. */
   | { kind: 'probed'; probe: SentProbe; poll: ExtraPollResult | null }
   | { kind: 'opinion-polled'; opinion: number; poll: ExtraPollResult | null }
-  /** This monitor is about to ask a group for a report. */
-  | { kind: 'asking'; group: GroupName }
+  /** This monitor is about to ask a group for a report, and for those that it relays. */
+  | { kind: 'asking'; group: GroupName; relay: readonly string[] }
   /** A request for a member's report has ended. */
   | { kind: 'request-ended'; member: MonitorName; isUsable: boolean }
   /** The verdicts of a member without reports show its mode. */
@@ -61,8 +61,8 @@ export type Input = Readonly<
   /** What a report says about monitors, and then about caches. */
   | { kind: 'monitors'; news: readonly ObserverNews[] }
   | { kind: 'reported'; observations: readonly Observed[]; summaries: readonly Summarized[] }
-  /** Observations that other monitors learn from this one. The rule runs on `caches` even without any. */
-  | { kind: 'observed'; observations: readonly Observed[]; caches: readonly CacheName[] }
+  /** The verdicts of an older monitor, which others learn from this one. */
+  | { kind: 'observed'; observations: readonly Observed[] }
 >;
 
 export type Effect = Readonly<

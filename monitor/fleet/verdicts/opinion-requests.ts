@@ -25,6 +25,8 @@ interface Received {
  * the cache unasked. Requests are for one that can be polled, but cannot connect to the others.
  */
 export class OpinionRequests {
+  /** The requests for the group that this monitor is about to ask. */
+  outgoing: OpinionRequest[] = [];
   readonly #known: Known;
   readonly #received = new Map<Address, Received>();
   #turn = 0;
@@ -38,10 +40,11 @@ export class OpinionRequests {
       if (this.#known.nowMs >= untilMs) this.#received.delete(address);
   }
 
-  /** Makes `toSend` continue with the lasting failures that did not fit into the last request. */
-  nextTurn(): void {
+  /** Sets `outgoing`. It continues with the lasting failures that did not fit into the last request. */
+  prepare(to: GroupName, relay: readonly string[]): void {
     this.expire();
     this.#turn += MAX_OPINION_REQUESTS;
+    this.outgoing = this.#toSend(to, relay);
   }
 
   /** Stores the requests of a monitor of `group`. Returns true if one of them is news. */
@@ -77,7 +80,7 @@ export class OpinionRequests {
   }
 
   /** Returns the requests for a group and for those that it relays: this monitor's own, and those that it passes on. */
-  toSend(to: GroupName, relay: readonly string[]): OpinionRequest[] {
+  #toSend(to: GroupName, relay: readonly string[]): OpinionRequest[] {
     const { caches, deputies, roster, config, pace, nowMs } = this.#known;
     const lifetimeMs = twoReportsMs(config);
     // A group that may not get reports needs to be told of all failures, even lasting ones.

@@ -46,7 +46,7 @@ export class OwnNetwork {
   readonly #known: Known;
   readonly #cachegroups = new Map<CachegroupName, Cachegroup>();
   readonly #beyondUplink = new Moments();
-  /** Responses of caches to this monitor, and to other groups. */
+  /** Responses of caches to this monitor, and to the others. */
   readonly #anyCache = new Moments();
   readonly #elsewhere = new Moments();
   /** Responses of other groups to this monitor. */
@@ -105,7 +105,7 @@ export class OwnNetwork {
     if ((isUsable || response !== 'some') && uplink.isFar(cachegroup)) this.#beyondUplink.add(workedMs);
   }
 
-  /** Records that a cache responded to a monitor of another group. */
+  /** Records that a cache responded to another monitor. */
   cacheRespondedElsewhere(sentMs: number): void {
     if (sentMs > this.#elsewhere.latestMs) this.#elsewhere.add(sentMs);
   }

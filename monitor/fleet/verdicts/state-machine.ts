@@ -82,7 +82,7 @@ export class StateMachine {
       case 'asking':
         this.#updateSelf();
         roster.noteRequest(input.group);
-        return requests.nextTurn();
+        return requests.prepare(input.group, input.relay);
       case 'request-ended':
         return roster.noteResult(input.member, input.isUsable);
       case 'mode':

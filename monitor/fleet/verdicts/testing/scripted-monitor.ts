@@ -6,7 +6,7 @@ import type { ParsedPoll } from '../../../health/parsed-poll.ts';
 import { statusText } from '../../../health/status-text.ts';
 import { lacksResponse, type Response } from '../../../pipeline/poll-review.ts';
 import { StatesWithoutPeers } from '../../../testing/configs.ts';
-import { RecordedMachine } from '../../../testing/group-verdicts.ts';
+import { type OpenVerdicts, RecordedMachine } from '../../../testing/group-verdicts.ts';
 import { OlderMonitors } from '../../compat/older-monitors.ts';
 import type { Plan } from '../../plans/plan.ts';
 import { ReportExchange } from '../../reports/report-exchange.ts';
@@ -23,7 +23,7 @@ export class ScriptedMonitor {
   readonly name: MonitorName;
   readonly group: GroupName;
   readonly states = new StatesWithoutPeers();
-  readonly verdicts: VerdictLoop;
+  readonly verdicts: OpenVerdicts;
   readonly reports: ReportExchange;
   readonly older: OlderMonitors;
   /** More than 1 makes it short of CPU. */
@@ -63,7 +63,7 @@ export class ScriptedMonitor {
       now,
       wallNow: now,
     });
-    this.verdicts = verdicts;
+    this.verdicts = verdicts as OpenVerdicts;
     this.older = new OlderMonitors({ verdicts, now });
     this.reports = new ReportExchange({
       key: name,
