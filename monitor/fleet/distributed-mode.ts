@@ -279,7 +279,9 @@ export class DistributedMode implements GroupNews {
   }
 
   reachMatrix(): ReachMatrix {
-    return reachMatrix(this.#assignment?.document.groups ?? [], this.known, this.reports.unreached);
+    return reachMatrix(this.#assignment?.document.groups ?? [], this.known, (one) =>
+      this.reports.unreachedBy(one),
+    );
   }
 
   /** Returns the group that owns a cache, or the stand-in of another site. Null if the cache is unknown. */

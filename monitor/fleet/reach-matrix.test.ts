@@ -4,8 +4,7 @@ import { cachegroupName, groupName } from '../../common/ids.ts';
 import { verdictsOf } from '../testing/group-verdicts.ts';
 import { reachMatrix } from './reach-matrix.ts';
 import { OtherSites } from './reports/other-sites.ts';
-import { type Report, readReportRequest } from './reports/report-format.ts';
-import { UnreachedGroups } from './reports/unreached-groups.ts';
+import { readReportRequest } from './reports/report-format.ts';
 import { Paths, pathKey } from './verdicts/paths.ts';
 import type { Observer, Path } from './verdicts/roster-rows.ts';
 import { newObserver } from './verdicts/roster-rows.ts';
@@ -41,7 +40,7 @@ function matrixOf(...members: Member[]) {
   return reachMatrix(
     [{ name: groupName('emea') }, { name: groupName('amer') }, { name: groupName('tokyo'), isSite: true }],
     { caches: { byCachegroup: new Map([[london, []]]) }, roster: { heard: () => [...monitors.keys()] } },
-    { of: (monitor) => monitors.get(monitor)?.unreached ?? null },
+    (monitor) => monitors.get(monitor)?.unreached ?? null,
   ).groups;
 }
 
@@ -80,22 +79,19 @@ describe('the reach between groups', () => {
   });
 
   it('travels through a relay, and expires if only an older relay passes the monitor on', () => {
-    const { known } = verdictsOf('emea').verdicts;
-    const unreached = new UnreachedGroups(known, () => ['apac']);
-    const monitor = known.roster.register({ group: groupName('amer'), name: 'amer-0', sharesPaths: true });
-    const hear = (heardMs: number, groups: Report['unreached']) => {
-      monitor.heardMs = Math.max(monitor.heardMs, heardMs);
-      unreached.read([{ ...monitor, monitor, heardMs, paths: [] }], groups);
-      const rows = [known.self, monitor].map(
-        ({ group, name }) => [group, name, false, false, 0, null, []] as const,
-      );
-      return unreached.write(rows);
+    const { verdicts, reports, clock } = verdictsOf('emea');
+    const monitor = { group: groupName('apac'), name: 'apac-0', sharesPaths: true };
+    const startMs = clock.now();
+    const hear = (afterMs: number, unreached?: readonly string[]) => {
+      const news = { ...newObserver(monitor), monitor, heardMs: startMs + afterMs, paths: [], unreached };
+      verdicts.run({ kind: 'monitors', news: [news] });
+      return reports.answer({ ...readReportRequest(), relay: ['apac'] })?.unreached?.[1];
     };
-    assert.deepEqual(hear(1000, undefined), [['apac'], null]);
-    assert.deepEqual(hear(3000, [['emea']]), [['apac'], ['emea']]);
-    assert.deepEqual(hear(2000, [[]]), [['apac'], ['emea']], 'older news does not count');
-    assert.deepEqual(hear(4000, undefined), [['apac'], ['emea']]);
-    assert.deepEqual(hear(1e9, undefined), [['apac'], null]);
+    assert.deepEqual(hear(1000), null);
+    assert.deepEqual(hear(3000, ['emea']), ['emea']);
+    assert.deepEqual(hear(2000, []), ['emea'], 'older news does not count');
+    assert.deepEqual(hear(4000), ['emea']);
+    assert.deepEqual(hear(1e9), null);
   });
 
   it('names only sites outside a site, even if a group has the name of one', () => {

@@ -5,7 +5,6 @@ import type { CachegroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
 import type { Reach, ReachMatrix } from '../api/map-routes.ts';
 import { OWN_SITE } from './reports/other-sites.ts';
-import type { UnreachedGroups } from './reports/unreached-groups.ts';
 import { FAMILIES } from './verdicts/families.ts';
 import { pathKey } from './verdicts/paths.ts';
 import type { Roster } from './verdicts/roster.ts';
@@ -25,13 +24,13 @@ interface Known {
 export function reachMatrix(
   groups: readonly Group[],
   { caches, roster }: Known,
-  unreachedGroups: Pick<UnreachedGroups, 'of'>,
+  unreachedBy: (monitor: Observer) => readonly string[] | null,
 ): ReachMatrix {
   const names = [...caches.byCachegroup.keys()].sort(byByteOrder);
   const monitors = roster.heard();
   const rows = groups.map(({ name }) => {
     const members = monitors.filter(({ group }) => group === name);
-    const unreached = members.map((one) => unreachedGroups.of(one)).filter((some) => some !== null);
+    const unreached = members.map(unreachedBy).filter((some) => some !== null);
     // Another site reaches all groups of this site, or none.
     const reaches = (other: Group): Reach =>
       combined(

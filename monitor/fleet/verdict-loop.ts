@@ -150,8 +150,9 @@ export class VerdictLoop implements Verdicts, PollReview {
         return polling.pollSoon(effect.cache, effect.family);
       case 'send-probe': {
         const { probe } = effect;
-        const request = { cache: probe.cache, family: probe.family, isProbe: true };
-        return extraPolls.send(request, (poll) => this.run({ kind: 'probed', probe, poll }));
+        return extraPolls.send({ ...probe, isProbe: true }, (poll) =>
+          this.run({ kind: 'probed', probe, poll }),
+        );
       }
       case 'send-opinion': {
         const { poll: running, isKnownDead } = effect;

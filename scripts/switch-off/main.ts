@@ -9,7 +9,12 @@ import { Copy } from './copy.ts';
 import { Runner } from './runner.ts';
 
 const SOURCES = 'monitor/{fleet/verdicts,peers}/*.ts';
-const TESTS = ['monitor/{fleet/verdicts,peers}/**/*.test.ts', 'e2e/simulation/**/*.test.ts'];
+/** Other quick tests use real sockets, and take long to fail. */
+const TESTS = [
+  'monitor/{fleet/verdicts,peers}/*.test.ts',
+  'monitor/**/{reach-matrix,cr-states,monitor-groups,peer-states,protection-marks,metrics,alert-metrics,cdn-history}.test.ts',
+  'e2e/simulation/**/*.test.ts',
+];
 const TYPE_CHECKER = 'the type checker';
 
 const MAX_TEST_MS = 600_000;
@@ -32,12 +37,10 @@ const conditions = files
   .filter((file) => matchesAny(file, positionals.length > 0 ? positionals : [SOURCES]))
   .filter((file) => !file.endsWith('.test.ts'))
   .flatMap((file) => conditionsIn(file, readProjectFile(file)));
-const testFiles = (options.tests ?? TESTS).flatMap((glob) =>
-  files.filter(
-    (file) =>
-      path.matchesGlob(file, glob) &&
-      (options.tests !== undefined || isInSuite(file, 'short') || (options.long && isInSuite(file, 'rest'))),
-  ),
+const isWanted = (file: string): boolean =>
+  isInSuite(file, 'short') || (options.long && isInSuite(file, 'rest'));
+const testFiles = files.filter((file) =>
+  options.tests === undefined ? matchesAny(file, TESTS) && isWanted(file) : matchesAny(file, options.tests),
 );
 
 /** Returns the test that has noticed each condition. Later lines win, and other runs may append theirs at any time. */

@@ -29,8 +29,9 @@ export class OlderMonitors {
   /** Returns the path at which a member of another group has its verdicts. */
   verdictsPath(member: MonitorName): string {
     if (this.#options.isDeveloperMonitor) return '/publish/CrStates';
+    const { isInLegacyMode } = this.#options.verdicts.known.roster.member(member);
     // In legacy mode, `?local` includes what the monitor has read from its peers, and so from this one.
-    return `/publish/CrStates?${this.#options.verdicts.known.roster.member(member).isInLegacyMode ? 'raw' : 'local'}`;
+    return `/publish/CrStates?${isInLegacyMode ? 'raw' : 'local'}`;
   }
 
   /** Takes the answer of a member of another group. Returns the caches in it. */

@@ -5,8 +5,8 @@ import { keepOnly } from '../../../common/maps.ts';
 import type { Placement } from '../../../common/sites/split.ts';
 import { OWN_SITE, type SiteSplit } from '../reports/other-sites.ts';
 import type { KnownToOthers } from '../verdicts/knowledge.ts';
-import { NEVER, type Observer } from '../verdicts/roster-rows.ts';
-import { maxSilenceMs, newsMs } from '../verdicts/timing.ts';
+import type { Observer } from '../verdicts/roster-rows.ts';
+import { maxSilenceMs, NEVER, newsMs } from '../verdicts/timing.ts';
 import type { Responsibility, Takeover } from './responsibility.ts';
 import { chooseStandIn, neglectedAddresses } from './stand-in.ts';
 

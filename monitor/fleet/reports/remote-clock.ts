@@ -1,4 +1,4 @@
-import { NEVER } from '../verdicts/roster-rows.ts';
+import { NEVER } from '../verdicts/timing.ts';
 
 /** Two clocks drift apart by less than this share of the time. */
 const MAX_DRIFT = 0.001;

@@ -7,8 +7,8 @@ import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import { byName } from '../verdicts/messages.ts';
-import { type MonitorId, NEVER } from '../verdicts/roster-rows.ts';
-import { newsMs } from '../verdicts/timing.ts';
+import type { MonitorId, Observer } from '../verdicts/roster-rows.ts';
+import { NEVER, newsMs, shownPathsMs } from '../verdicts/timing.ts';
 import { NO_CONFIG } from '../verdicts/verdicts-config.ts';
 import { OwnVerdicts } from './member-verdicts.ts';
 import { NewestStatuses } from './newest-statuses.ts';
@@ -18,7 +18,6 @@ import type { Report, ReportCauses, ReportRequest } from './report-format.ts';
 import { type GroupFinding, ReceivedReport } from './report-reader.ts';
 import { ReportWriter } from './report-writer.ts';
 import { type Sender, Senders } from './senders.ts';
-import { UnreachedGroups } from './unreached-groups.ts';
 
 export interface ReportExchangeOptions {
   /** A random text, as in `Senders`. */
@@ -41,7 +40,6 @@ export class ReportExchange {
   readonly statuses = new NewestStatuses();
   readonly senders: Senders;
   readonly sites: OtherSites;
-  readonly unreached: UnreachedGroups;
   readonly #options: ReportExchangeOptions;
   readonly #clocks = new WeakMap<MonitorId, RemoteClock>();
   readonly #own: OwnVerdicts;
@@ -52,11 +50,18 @@ export class ReportExchange {
     this.senders = new Senders(options.key);
     this.#own = new OwnVerdicts(options.verdicts.known, options.ownCaches ?? (() => null));
     this.sites = new OtherSites(options.verdicts.known);
-    this.unreached = new UnreachedGroups(options.verdicts.known, options.unreachedGroups ?? (() => null));
   }
 
   shareCauses(causes: ReportCauses): void {
     this.#causes = causes;
+  }
+
+  /** Returns the groups that do not respond to a monitor, or null if that is unknown. Only the web UI shows them. */
+  unreachedBy(monitor: Observer): readonly string[] | null {
+    const { self, config } = this.#options.verdicts.known;
+    const { groups, heardMs } = monitor.unreached;
+    if (monitor === self) return this.#options.unreachedGroups?.() ?? null;
+    return monitor.heardMs - heardMs < shownPathsMs(config) ? groups : null;
   }
 
   /** Starts a request for the report of a monitor of `group`. */
@@ -99,13 +104,13 @@ export class ReportExchange {
     const isShared = !uplink.isBeyond(group);
     const own = this.#own.write(request);
     const groups = this.sites.groupsFor(request);
-    const written = new ReportWriter(verdicts.known, { ...request, cursor, relay: groups }).write();
+    const writer = new ReportWriter(verdicts.known, { ...request, cursor, relay: groups });
     const report = {
       version: 1,
       cdn: config.cdn,
       snapshotId: snapshots?.id,
-      ...written,
-      ...(request.isWhole && { unreached: this.unreached.write(written.monitors) }),
+      ...writer.write(),
+      ...(request.isWhole && { unreached: writer.monitors.map((one) => this.unreachedBy(one)) }),
       ...(request.isWhole && { keyHash: this.senders.keyHash, uplink: uplink.own }),
       ...(isShared &&
         network.beyondMs > NEVER && { beyondAgeMs: Math.max(0, Math.round(nowMs - network.beyondMs)) }),
@@ -152,7 +157,6 @@ export class ReportExchange {
       verdicts.run({ kind: 'uplink-worked', group, timeMs: writtenMs - report.beyondAgeMs });
     verdicts.run({ kind: 'monitors', news: reader.news });
     this.#clocks.set(known.roster.find(sender) ?? sender, clock);
-    this.unreached.read(reader.news, report.unreached);
 
     const { rows, summaries } = reader.read(snapshots?.namesOf(name, report.snapshotId) ?? null);
     const polled = reader.polledIn({ rows, summaries });

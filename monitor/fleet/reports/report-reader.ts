@@ -12,7 +12,8 @@ import type { Layout } from '../verdicts/layout.ts';
 import type { Observed, ObserverNews, Summarized } from '../verdicts/messages.ts';
 import { cannotMeasure, isAnswer, isRoutine, type PlainObservation } from '../verdicts/observation.ts';
 import { pathKey } from '../verdicts/paths.ts';
-import { isSameMonitor, type MonitorId, NEVER } from '../verdicts/roster-rows.ts';
+import { isSameMonitor, type MonitorId } from '../verdicts/roster-rows.ts';
+import { NEVER } from '../verdicts/timing.ts';
 import {
   lacksIn,
   type MonitorRow,
@@ -80,7 +81,10 @@ export class ReceivedReport {
     this.#known = known;
     this.#report = report;
     this.#writtenMs = writtenMs;
-    this.news = report.monitors.map((row) => this.#readMonitor(row));
+    this.news = report.monitors.map((row, at) => ({
+      ...this.#readMonitor(row),
+      unreached: report.unreached?.[at],
+    }));
     this.#verdicts = report.verdicts.map((row) => readVerdict(row, report.timeMs));
   }
 

@@ -15,8 +15,8 @@ import type { KnownToOthers } from '../verdicts/knowledge.ts';
 import { toRuns } from '../verdicts/layout.ts';
 import { isAnswer, isRoutine, type Observation } from '../verdicts/observation.ts';
 import { hasAnswerSince } from '../verdicts/paths.ts';
-import { NEVER, type Observer } from '../verdicts/roster-rows.ts';
-import { FORGET_MS, roundMs } from '../verdicts/timing.ts';
+import type { Observer } from '../verdicts/roster-rows.ts';
+import { FORGET_MS, NEVER, roundMs } from '../verdicts/timing.ts';
 import {
   type CacheRow,
   flagsOf,
@@ -99,6 +99,11 @@ export class ReportWriter {
       caches: this.#rows,
       ...(layout !== undefined && summaries.length > 0 ? { layout, summaries } : {}),
     };
+  }
+
+  /** The monitors of the report, in the order of their rows. */
+  get monitors(): readonly Observer[] {
+    return [...this.#monitors.keys()];
   }
 
   #isAsking({ group, name }: Observer): boolean {
@@ -232,7 +237,7 @@ export class ReportWriter {
       this.#paths.add(path);
     for (const path of wantsAnswers ? self.paths.keys() : this.#awaitedPaths)
       if (hasAnswerSince(self, path, cursor)) this.#paths.add(path);
-    return [...this.#monitors.keys()].map((monitor) => {
+    return this.monitors.map((monitor) => {
       const { group, name, sharesPaths, isStarting, heardMs, respondedMs, takesOver, busyMs } = monitor;
       const isAsking = this.#isAsking(monitor);
       // A restarted monitor learns from the others which cachegroups it used to reach.

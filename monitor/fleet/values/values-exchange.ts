@@ -11,7 +11,7 @@ import { Unreadable } from '../../parse/unreadable.ts';
 import type { Link, Links } from '../links/links.ts';
 import { MissingRouteError } from '../links/monitor-client.ts';
 import type { Pace } from '../verdicts/pace.ts';
-import { NEVER } from '../verdicts/roster-rows.ts';
+import { NEVER } from '../verdicts/timing.ts';
 import {
   type CacheValues,
   isAnswered,

@@ -4,9 +4,10 @@ import { groupName } from '../../../common/ids.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
 import { type Address, newAddress, type ObservedCache } from './address.ts';
 import type { Observation } from './observation.ts';
-import { NEVER, newObserver, type Observer } from './roster-rows.ts';
+import { newObserver, type Observer } from './roster-rows.ts';
 import type { Decision } from './rule.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
+import { NEVER } from './timing.ts';
 import { NO_CONFIG } from './verdicts-config.ts';
 
 const RULES = { ...NO_CONFIG, intervalMs: INTERVAL_MS, peerIntervalMs: INTERVAL_MS };

@@ -3,7 +3,6 @@ import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { levelOver } from '../../health/overload.ts';
-import { type AddressPhase, phaseAfter } from './address-phase.ts';
 import {
   cannotMeasure,
   differs,
@@ -14,9 +13,9 @@ import {
   type PlainObservation,
 } from './observation.ts';
 import { isFailingOn, pathKey } from './paths.ts';
-import { NEVER, type Observer } from './roster-rows.ts';
+import type { Observer } from './roster-rows.ts';
 import type { Decision } from './rule.ts';
-import { HOP_MS, MAX_DELAY_MS, REQUEST_MS, roundMs, type VerdictRules } from './timing.ts';
+import { HOP_MS, MAX_DELAY_MS, NEVER, REQUEST_MS, roundMs, type VerdictRules } from './timing.ts';
 
 /** How this monitor would poll a cache. */
 export interface CachePolling {
@@ -84,11 +83,11 @@ class TrackedAddress {
   /** The key of its cachegroup in `Observer.paths`. */
   readonly path: string;
 
-  phase: AddressPhase = 'settled';
-  /** In `disputed` and `suspect`, the start and the end of the wait for other monitors' polls. */
+  /** The start and the end of the wait for other monitors' polls, after a failure or a dispute. A dead cache stays in doubt. */
   doubtMs: number | null = null;
   deadlineMs = NEVER;
-  /** In `suspect` and `covered`, the time since which deputies are needed. */
+  /** True while its pollers fail or are silent, and the time since which that is so. */
+  needsDeputies = false;
   deputiesSinceMs = NEVER;
   /** The time since which a first report under its current status is expected, or null once one has arrived. */
   expectedMs: number | null;
@@ -175,7 +174,7 @@ class TrackedAddress {
     this.#evidence.decision = NO_STATE;
     this.#evidence.last = null;
     this.lostPaths = NONE;
-    this.phase = 'settled';
+    this.needsDeputies = false;
     this.markReported();
     this.endDoubt();
   }
@@ -280,7 +279,6 @@ class TrackedAddress {
       ({ needsDeputies, doubtMs, deadlineMs }) =>
         needsDeputies && nowMs < deadlineMs && answeredMs < (doubtMs ?? NEVER),
     );
-    this.phase = phaseAfter(this.phase, 'doubt');
     this.doubtMs = running?.doubtMs ?? nowMs;
     this.deadlineMs = running?.deadlineMs ?? nowMs + waitMs;
   }
@@ -299,15 +297,15 @@ class TrackedAddress {
 
   setNeedsDeputies(pollersFail: boolean, nowMs: number): void {
     if (!this.needsDeputies) this.deputiesSinceMs = nowMs;
-    this.phase = phaseAfter(this.phase, pollersFail ? 'pollers-fail' : 'pollers-suffice');
+    this.needsDeputies = pollersFail;
   }
 
-  get needsDeputies(): boolean {
-    return this.phase === 'suspect' || this.phase === 'covered';
+  /** True if other monitors have nothing to do: its pollers agree, or their first report is not due yet. */
+  get isSettled(): boolean {
+    return this.doubtMs === null && !this.needsDeputies;
   }
 
   endDoubt(): void {
-    this.phase = phaseAfter(this.phase, 'agreement');
     this.doubtMs = null;
     this.deadlineMs = NEVER;
   }

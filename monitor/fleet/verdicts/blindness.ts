@@ -8,8 +8,7 @@ import type { Effect } from './messages.ts';
 import { isAnswer } from './observation.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { Records } from './records.ts';
-import { NEVER } from './roster-rows.ts';
-import { REQUEST_MS } from './timing.ts';
+import { NEVER, REQUEST_MS } from './timing.ts';
 import type { Uplink } from './uplink.ts';
 
 type Known = Records & { readonly network: OwnNetwork; readonly uplink: Uplink; readonly effects: Effect[] };

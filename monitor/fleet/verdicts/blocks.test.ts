@@ -9,10 +9,11 @@ import { toRuns } from './layout.ts';
 import type { Summarized } from './messages.ts';
 import type { PlainObservation } from './observation.ts';
 import { pathKey } from './paths.ts';
-import { type MonitorId, NEVER } from './roster-rows.ts';
+import type { MonitorId } from './roster-rows.ts';
 import type { FleetOptions } from './testing/script.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
 import type { ScriptedMonitor } from './testing/scripted-monitor.ts';
+import { NEVER } from './timing.ts';
 
 const A1 = ['a1-0', 'a1-1', 'a1-2'];
 const B1 = ['b1-0', 'b1-1'];

@@ -1,7 +1,6 @@
 import type { ObservedCaches } from './observed-caches.ts';
 import type { Records } from './records.ts';
-import { NEVER } from './roster-rows.ts';
-import { catchUpMs } from './timing.ts';
+import { catchUpMs, NEVER } from './timing.ts';
 
 /** After an outage of its network, a monitor serves no verdicts until it has asked all its caches and all groups again. */
 export class CatchUp {

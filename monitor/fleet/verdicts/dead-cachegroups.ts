@@ -4,7 +4,7 @@ import type { Address } from './address.ts';
 import { isAnswer, isServing, type Observation } from './observation.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { isFailingOn, type Paths } from './paths.ts';
-import { NEVER } from './roster-rows.ts';
+import { NEVER } from './timing.ts';
 
 /** This many caches stand for their cachegroup. */
 const SAMPLE_CACHES = 3;

@@ -11,8 +11,8 @@ import { isAnswer, type Observation } from './observation.ts';
 import { hasAnswerSince, isFailingOn } from './paths.ts';
 import { placeOf } from './places.ts';
 import type { Records } from './records.ts';
-import { NEVER, type Observer } from './roster-rows.ts';
-import { JITTER_MS, networkToleranceMs } from './timing.ts';
+import type { Observer } from './roster-rows.ts';
+import { JITTER_MS, NEVER, networkToleranceMs } from './timing.ts';
 
 /** The number of monitors that poll one cache, whatever the size of the fleet. */
 export const DEPUTIES = 3;

@@ -3,7 +3,7 @@
 import type { Address } from './address.ts';
 import { isAnswer, type Observation } from './observation.ts';
 import type { AddressVerdict } from './published-verdict.ts';
-import { NEVER } from './roster-rows.ts';
+import { NEVER } from './timing.ts';
 
 export const FAMILIES = ['ipv4', 'ipv6'] as const;
 

@@ -5,10 +5,9 @@ import { parseStatusText } from '../../health/parse-status-text.ts';
 import type { PeerVerdict } from '../../peers/peer-answer.ts';
 import { pathKey } from './paths.ts';
 import { NO_SITES } from './places.ts';
-import { NEVER } from './roster-rows.ts';
 import type { Script } from './testing/script.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
-import { TICK_MS } from './timing.ts';
+import { NEVER, TICK_MS } from './timing.ts';
 
 const [a, b] = [groupName('a'), groupName('b')];
 const PAIR = { a: { members: 2, cachegroups: { a1: 2 } }, b: { members: 1, cachegroups: { b1: 1 } } };

@@ -6,7 +6,8 @@ import { isInService } from './live-cachegroups.ts';
 import type { Input, Observed, ObserverNews, Summarized } from './messages.ts';
 import type { OwnObservation } from './own-polls.ts';
 import type { Reviews } from './reviews.ts';
-import { type MemberOutcome, NEVER, type Observer } from './roster-rows.ts';
+import type { MemberOutcome, Observer } from './roster-rows.ts';
+import { NEVER } from './timing.ts';
 
 /** Adds the news of monitors to what this one knows, and decides when others should hear of it. */
 export class FleetNews {
@@ -43,6 +44,8 @@ export class FleetNews {
     if (monitor !== self) {
       roster.hear(monitor, news);
       monitor.takesOver = news.takesOver ?? monitor.takesOver;
+      const { unreached: groups, heardMs } = news;
+      if (groups && heardMs > monitor.unreached.heardMs) monitor.unreached = { groups, heardMs };
     }
     for (const [key, path] of news.paths) paths.mergePath(monitor, key, path);
     const { respondedMs, returnedMs } = monitor;

@@ -106,6 +106,7 @@ export interface ObserverNews extends Readonly<MonitorNews> {
   readonly monitor: MonitorId;
   /** Null if a relay may have left it out. */
   readonly takesOver: boolean | null;
+  readonly unreached?: readonly string[] | null | undefined;
   readonly paths: readonly (readonly [key: string, path: Path])[];
 }
 

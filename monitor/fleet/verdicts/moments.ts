@@ -1,4 +1,4 @@
-import { NEVER } from './roster-rows.ts';
+import { NEVER } from './timing.ts';
 
 /** The recent moments at which something worked. */
 export class Moments {

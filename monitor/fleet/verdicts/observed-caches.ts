@@ -13,7 +13,7 @@ import {
 import { FAMILIES, hasPoller } from './families.ts';
 import { Layout } from './layout.ts';
 import { cannotMeasure, isAnswer, type Observation } from './observation.ts';
-import { NEVER } from './roster-rows.ts';
+import { NEVER } from './timing.ts';
 
 export interface CachesPlan {
   readonly states: readonly LocalState[];
@@ -24,7 +24,7 @@ export interface CachesPlan {
 
 /** Holds the observations of all caches. */
 export class ObservedCaches {
-  /** The addresses that are not `settled`. */
+  /** The addresses that are not settled. */
   readonly doubts = new Set<Address>();
   /** The caches that this group observes or that have news. Unless it relays, a report has no others. */
   readonly notable = new Set<ObservedCache>();

@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../../common/maps.ts';
 import type { Address } from './address.ts';
 import type { Records } from './records.ts';
-import { NEVER } from './roster-rows.ts';
+import { NEVER } from './timing.ts';
 
 /** An address that should be polled outside the schedule. */
 export interface WantedOpinion {

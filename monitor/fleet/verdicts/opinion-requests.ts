@@ -5,8 +5,7 @@ import { type Deputies, silentSinceMs } from './deputies.ts';
 import { interleaved, type WantedOpinion } from './opinion-queue.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { Records } from './records.ts';
-import { NEVER } from './roster-rows.ts';
-import { HOP_MS, REQUEST_MS, TICK_MS, twoReportsMs } from './timing.ts';
+import { HOP_MS, NEVER, REQUEST_MS, TICK_MS, twoReportsMs } from './timing.ts';
 
 type Known = Records & {
   readonly network: OwnNetwork;

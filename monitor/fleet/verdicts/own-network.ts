@@ -12,8 +12,7 @@ import { Moments } from './moments.ts';
 import { pathKey } from './paths.ts';
 import type { Records } from './records.ts';
 import { provenMs } from './roster.ts';
-import { NEVER } from './roster-rows.ts';
-import { maxSilenceMs, REQUEST_MS } from './timing.ts';
+import { maxSilenceMs, NEVER, REQUEST_MS } from './timing.ts';
 import type { Uplink } from './uplink.ts';
 import type { VerdictsConfig } from './verdicts-config.ts';
 

@@ -10,8 +10,7 @@ import type { Finding, PollEnd, ScheduledPoll } from './messages.ts';
 import { isAnswer, type Observation } from './observation.ts';
 import type { OpinionQueue } from './opinion-queue.ts';
 import type { Probes } from './probes.ts';
-import { NEVER } from './roster-rows.ts';
-import { JITTER_MS, maxSilenceMs, networkToleranceMs, refutingMs, roundMs } from './timing.ts';
+import { JITTER_MS, maxSilenceMs, NEVER, networkToleranceMs, refutingMs, roundMs } from './timing.ts';
 
 /** A finished poll by this monitor, scheduled or as a deputy. */
 type OwnPoll = PollEnd & Finding & Pick<Observation, 'isScheduled'>;

@@ -1,8 +1,8 @@
 import { type CachegroupName, cachegroupName, type GroupName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { NEVER, type Observer, type Path } from './roster-rows.ts';
-import { HOP_MS, MAX_DELAY_MS } from './timing.ts';
+import type { Observer, Path } from './roster-rows.ts';
+import { HOP_MS, MAX_DELAY_MS, NEVER } from './timing.ts';
 
 const NO_PATH: Path = { answeredMs: NEVER, failingMs: null, probeMs: 0 };
 

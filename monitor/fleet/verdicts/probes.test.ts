@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, groupName } from '../../../common/ids.ts';
 import { networkInterface } from '../../testing/configs.ts';
-import { NEVER, type Path } from './roster-rows.ts';
+import type { Path } from './roster-rows.ts';
 import { REPLIES, type Request } from './testing/script.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
-import { PROBE_INTERVAL_MS, SLOW_TICK_MS } from './timing.ts';
+import { NEVER, PROBE_INTERVAL_MS, SLOW_TICK_MS } from './timing.ts';
 
 const groupsWith = (ofA: Record<string, number>, ofB: Record<string, number> = { b1: 2 }) => ({
   a: { members: 1, cachegroups: ofA },

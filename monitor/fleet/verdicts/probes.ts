@@ -9,8 +9,7 @@ import type { Knowledge } from './knowledge.ts';
 import type { ExtraPollResult, SentProbe } from './messages.ts';
 import { isAnswer } from './observation.ts';
 import { cachegroupOf, isFailingOn, pathKey } from './paths.ts';
-import { NEVER } from './roster-rows.ts';
-import { networkToleranceMs, PROBE_INTERVAL_MS } from './timing.ts';
+import { NEVER, networkToleranceMs, PROBE_INTERVAL_MS } from './timing.ts';
 import type { ProbeTarget } from './verdicts-config.ts';
 
 /** A failing address whose cachegroup should be probed. A probe from before `sinceMs` is too old. */

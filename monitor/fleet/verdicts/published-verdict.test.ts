@@ -13,8 +13,10 @@ import { DOWN } from '../../health/verdict.ts';
 import { type Address, newAddress } from './address.ts';
 import { isAnswer, type Observation } from './observation.ts';
 import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
-import { NEVER, newObserver, type Observer } from './roster-rows.ts';
+import { newObserver, type Observer } from './roster-rows.ts';
 import { decide, type Facts } from './rule.ts';
+import { usualFacts } from './testing/facts.ts';
+import { NEVER } from './timing.ts';
 
 const NOW = 100_000;
 
@@ -56,14 +58,7 @@ type Changes = Partial<Facts & { self: Observer; family: Family; monitored: Moni
 function published(observations: readonly Observation[], changes: Changes = {}): AddressVerdict | null {
   const { self = c0, family = 'ipv4', status = 'REPORTED', monitored = monitoredCache({ status }) } = changes;
   const facts: Facts = {
-    ...{ status, observations, last: earlier(up), answeredMs: NOW - 3000, overloadsSinceMs: NEVER },
-    ...{ protocol: 'optimistic', usesSecondOpinions: true, isOverdue: false },
-    ...{ cachegroupFailure: null, hasEnded: false },
-    hasAnswered: () => true,
-    isOwner: ({ group }) => group === 'a',
-    normallyReaches: () => true,
-    awaited: () => [a0, b0, c0],
-    otherFamily: () => null,
+    ...usualFacts(observations, earlier(up), [a0, b0, c0]),
     ...changes,
   };
   const cache = {

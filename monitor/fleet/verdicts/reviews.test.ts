@@ -5,10 +5,9 @@ import { parseStatusText } from '../../health/parse-status-text.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import type { PlainObservation } from './observation.ts';
 import { pathKey } from './paths.ts';
-import { NEVER } from './roster-rows.ts';
 import { type FleetOptions, REPLIES, type Request } from './testing/script.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
-import { newsMs, TICK_MS } from './timing.ts';
+import { NEVER, newsMs, TICK_MS } from './timing.ts';
 
 const a = groupName('a');
 const cache = cacheName('a1-0');

@@ -9,10 +9,10 @@ import { isAnswer, isRoutine, type Observation } from './observation.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { verdictToPublish } from './publish.ts';
 import { type AddressVerdict, addressVerdict } from './published-verdict.ts';
-import { NEVER, type Observer } from './roster-rows.ts';
+import type { Observer } from './roster-rows.ts';
 import { decide, type Facts } from './rule.ts';
-import { measuringMs, newsMs, usesSecondOpinions } from './timing.ts';
-import { awaitedMonitors, updatePhase } from './waits.ts';
+import { measuringMs, NEVER, newsMs, usesSecondOpinions } from './timing.ts';
+import { awaitedMonitors, updateDoubt } from './waits.ts';
 
 /** Applies the rule to caches: when they have news, and when a wait ends or an observation expires. */
 export class Reviews {
@@ -92,7 +92,7 @@ export class Reviews {
     for (const address of cache.addresses) {
       if (isUnpolled(address)) address.clear();
       else this.#decide(address);
-      caches.doubts[address.phase === 'settled' ? 'delete' : 'add'](address);
+      caches.doubts[address.isSettled ? 'delete' : 'add'](address);
       this.#firstReviewMs = Math.min(this.#firstReviewMs, address.reviewMs);
       const part = addressVerdict(address, usesSecondOpinions(config));
       if (part === null) continue;
@@ -132,7 +132,7 @@ export class Reviews {
     const { self, config, nowMs } = this.#known;
     const deadMs = this.#dead.dueMs(address);
     let facts = this.#factsOf(address);
-    updatePhase(this.#known, address, facts);
+    updateDoubt(this.#known, address, facts);
     for (const dueMs of [deadMs, address.deadlineMs])
       if (nowMs < dueMs) address.reviewAt(dueMs, dueMs, nowMs);
     if (facts.isOverdue !== address.isOverdue(nowMs)) facts = { ...facts, isOverdue: !facts.isOverdue };

@@ -5,8 +5,7 @@ import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { FAILED, PASSED } from '../../health/overload.ts';
 import { Streak } from '../../health/streak.ts';
-
-export const NEVER = Number.NEGATIVE_INFINITY;
+import { NEVER } from './timing.ts';
 
 export interface MonitorId {
   readonly group: GroupName;
@@ -37,6 +36,8 @@ export interface Observer extends MonitorId, MonitorNews {
   takesOver: boolean;
   /** The time at which its news arrived for the first time, or after a silence. */
   returnedMs: number;
+  /** The groups that do not respond to it, and the time of that news. An older relay leaves them out. */
+  unreached: { readonly groups: readonly string[] | null; readonly heardMs: number };
   /** Keyed by `pathKey`. */
   readonly paths: Map<string, Path>;
 }
@@ -61,6 +62,7 @@ export const newObserver = ({ group, name, sharesPaths }: MonitorId): Observer =
   busyMs: NEVER,
   takesOver: false,
   returnedMs: NEVER,
+  unreached: { groups: null, heardMs: NEVER },
   paths: new Map(),
 });
 

@@ -9,9 +9,10 @@ import type { Verdict } from '../../health/verdict.ts';
 import { type Address, newAddress } from './address.ts';
 import { haveMostDeputiesFailed } from './deputies.ts';
 import type { Observation } from './observation.ts';
-import { NEVER, newObserver, type Observer } from './roster-rows.ts';
+import { newObserver, type Observer } from './roster-rows.ts';
 import { type Decision, decide, type Facts } from './rule.ts';
-import { HOP_MS, measuringMs, REQUEST_MS } from './timing.ts';
+import { usualFacts } from './testing/facts.ts';
+import { HOP_MS, measuringMs, NEVER, REQUEST_MS } from './timing.ts';
 import { NO_CONFIG } from './verdicts-config.ts';
 
 const NOW = 100_000;
@@ -51,15 +52,7 @@ const opinion: typeof poll = (observer, result, changes) =>
 const LAST = poll(a0, 'healthy', { atMs: NOW - 3000 });
 
 const factsOf = (observations: readonly Observation[], changes: Partial<Facts>): Facts => ({
-  ...{ status: 'REPORTED', observations, last: LAST, answeredMs: LAST.atMs, overloadsSinceMs: NEVER },
-  ...{ protocol: 'optimistic', usesSecondOpinions: true, isOverdue: false },
-  cachegroupFailure: null,
-  hasEnded: false,
-  hasAnswered: () => true,
-  isOwner: ({ group }) => group === 'a',
-  normallyReaches: () => true,
-  awaited: () => [a0, b0, c0],
-  otherFamily: () => null,
+  ...usualFacts(observations, LAST, [a0, b0, c0]),
   ...changes,
 });
 

@@ -15,8 +15,7 @@ import type { OpinionQueue } from './opinion-queue.ts';
 import type { OwnPolls } from './own-polls.ts';
 import { opinionResult } from './poll-results.ts';
 import type { Probes } from './probes.ts';
-import { NEVER } from './roster-rows.ts';
-import { SLOW_TICK_MS } from './timing.ts';
+import { NEVER, SLOW_TICK_MS } from './timing.ts';
 import { wantedOpinions } from './wanted-opinions.ts';
 
 /** More concurrent second opinions would delay the polls of this monitor's own caches. */

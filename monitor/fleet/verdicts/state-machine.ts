@@ -8,9 +8,8 @@ import { OwnPolls } from './own-polls.ts';
 import { Pace } from './pace.ts';
 import { Probes } from './probes.ts';
 import { Reviews } from './reviews.ts';
-import { NEVER } from './roster-rows.ts';
 import { SecondOpinions } from './second-opinions.ts';
-import { SLOW_TICK_MS, TICK_MS } from './timing.ts';
+import { NEVER, SLOW_TICK_MS, TICK_MS } from './timing.ts';
 import { NO_CONFIG } from './verdicts-config.ts';
 
 /**

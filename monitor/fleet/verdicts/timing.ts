@@ -19,6 +19,8 @@ export interface VerdictRules {
 export const usesSecondOpinions = ({ protocol, secondOpinionMs }: VerdictRules): boolean =>
   protocol === 'optimistic' && secondOpinionMs > 0;
 
+export const NEVER = Number.NEGATIVE_INFINITY;
+
 /** The state machine gets a tick this often. */
 export const TICK_MS = 100;
 

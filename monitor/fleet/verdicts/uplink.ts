@@ -9,8 +9,7 @@ import type { PollEnd } from './messages.ts';
 import { hasAnswerSince, pathKey } from './paths.ts';
 import type { Records } from './records.ts';
 import type { ReportedUplink } from './roster-rows.ts';
-import { NEVER } from './roster-rows.ts';
-import { FAR_GROUP_MS, FAR_MS, HOP_MS } from './timing.ts';
+import { FAR_GROUP_MS, FAR_MS, HOP_MS, NEVER } from './timing.ts';
 
 interface CachegroupDistance {
   readonly handshakes: LastingMinimum;

@@ -6,12 +6,12 @@ import { hasPoller } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
 import { isSlow, type Observation } from './observation.ts';
 import { hasAnswerSince, isFailingOn } from './paths.ts';
-import { NEVER, type Observer } from './roster-rows.ts';
+import type { Observer } from './roster-rows.ts';
 import { type Facts, hasReliablePoll, isConclusive, isOvertaken } from './rule.ts';
-import { MAX_WAIT_MS, SLOW_TICK_MS, waitMs } from './timing.ts';
+import { MAX_WAIT_MS, NEVER, SLOW_TICK_MS, waitMs } from './timing.ts';
 
 /** Starts or ends the wait for other monitors, and decides whether deputies have to poll the cache. */
-export function updatePhase(known: Knowledge, address: Address, facts: Facts): void {
+export function updateDoubt(known: Knowledge, address: Address, facts: Facts): void {
   const { config, nowMs } = known;
   const { observations, status } = facts;
   const standing = observations.filter((one) => isConclusive(one, facts) && !isOvertaken(one, facts));

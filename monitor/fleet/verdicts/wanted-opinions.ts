@@ -8,8 +8,8 @@ import { isAnswer } from './observation.ts';
 import type { WantedOpinion } from './opinion-queue.ts';
 import { hasAnswerSince, isFailingOn } from './paths.ts';
 import type { WantedProbe } from './probes.ts';
-import { NEVER, type Observer } from './roster-rows.ts';
-import { HOP_MS, threeReportsMs } from './timing.ts';
+import type { Observer } from './roster-rows.ts';
+import { HOP_MS, NEVER, threeReportsMs } from './timing.ts';
 
 export interface WantedOpinions {
   /** The second opinions by this monitor. */
