@@ -70,6 +70,10 @@ testSeeds(
     895066,
     // A restarted owner serves a cache while one IP family awaits its second opinions.
     520146,
+    // A dead cache moves to a new cachegroup of a dead owner, and keeps its old state.
+    630016,
+    // A site's caches are taken over between its first response and the next tick.
+    630026,
   ],
 );
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cachegroupName } from '../../../common/ids.ts';
 import { ScriptedFleet } from './testing/scripted-fleet.ts';
 
 const assertDown = ({ monitors }: ScriptedFleet, expected: readonly string[]): void => {
@@ -54,3 +55,28 @@ for (const families of [['ipv4'], ['ipv4', 'ipv6']] as const) {
     });
   });
 }
+
+describe('a cache that moves to a new cachegroup, where other groups get no answer', () => {
+  const groups = {
+    a: { members: 1, cachegroups: { a1: 2, a2: 0 } },
+    b: { members: 1, cachegroups: { b1: 2 } },
+  };
+  function moved(prepare: (fleet: ScriptedFleet) => void): ScriptedFleet {
+    const fleet = ScriptedFleet.settled({ groups });
+    prepare(fleet);
+    fleet.replyTo = ({ group, cachegroup }) =>
+      group === 'b' && cachegroup === 'a2' ? 'forbidden' : 'healthy';
+    fleet.replan({ servers: { 'a1-0': { cachegroup: cachegroupName('a2') } } });
+    return fleet.pass(20_000);
+  }
+
+  it('stays up while its owner runs, and has not polled it yet', () => {
+    const fleet = moved((one) => Object.assign(one.monitor('a-0').does, { poll: false }));
+    assert.ok(fleet.requests.some(({ kind, cachegroup }) => kind === 'opinion' && cachegroup === 'a2'));
+    assert.deepEqual(fleet.monitor('b-0').down, []);
+  });
+
+  it('goes down if its owner is dead', () => {
+    assert.deepEqual(moved((fleet) => fleet.kill('a-0')).monitor('b-0').down, ['a1-0']);
+  });
+});

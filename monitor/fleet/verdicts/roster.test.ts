@@ -140,7 +140,10 @@ describe('a group without news', () => {
     assert.deepEqual([pass(10), pass(90, true), pass(49), pass(1)], [[], [], [], [amer, apac]]);
   });
 
-  it('fails over at once if it is a site that this monitor has never heard', () => {
-    assert.equal(rosterOf().roster.hasFailedOver(tokyo, FAILOVER_MS), true);
+  it('fails over at once if it is a site that this monitor has never heard, but not after its first news', () => {
+    const { roster, hear } = rosterOf();
+    assert.equal(roster.hasFailedOver(tokyo, FAILOVER_MS), true);
+    hear(tokyo);
+    assert.equal(roster.hasFailedOver(tokyo, FAILOVER_MS), false);
   });
 });

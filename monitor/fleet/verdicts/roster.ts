@@ -220,7 +220,9 @@ export class Roster {
 
   /** Returns true if a group or site has been silent for so long that its cachegroups need a stand-in. 0 means never. */
   hasFailedOver(group: GroupName, failoverMs: number): boolean {
-    return failoverMs > 0 && this.group(group).silentForMs >= failoverMs;
+    const { silentForMs, heardMs } = this.group(group);
+    // News since the last tick counts too, or a site would lose its caches at its first response.
+    return failoverMs > 0 && Math.min(silentForMs, this.#present.nowMs - heardMs) >= failoverMs;
   }
 
   /** Returns true if the last request to each member of a group has failed. */

@@ -253,7 +253,7 @@ describe('rows "unknown" and "no-state"', () => {
   const unconfirmed = { ...failed, isConfirmed: false };
   it('ignore an unconfirmed failure', () => assertRow([unconfirmed], stranger, 'no-state', null));
   it('take an unconfirmed failure after the end of a last state, but only from an owner', () => {
-    const moved = { ...stranger, hasEnded: true };
+    const moved = { ...stranger, awaitsOwner: () => true };
     assertRow([unconfirmed], moved, 'no-state', unconfirmed);
     assertRow([unconfirmed], { ...moved, isOwner: () => false }, 'no-state', null);
     assertRow([{ ...LAST, observer: a1 }, unconfirmed], moved, 'no-state', unconfirmed);

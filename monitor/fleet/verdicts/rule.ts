@@ -19,8 +19,6 @@ export interface Facts {
   readonly last: Observation | null;
   /** The time of the last answer that any monitor got. */
   readonly answeredMs: number;
-  /** True while routers get a state from before a move, or before a failure out of service. */
-  readonly hasEnded: boolean;
   /** Monitors that take nothing over measure rates as deputies, which can lift a finding from before this time. */
   readonly overloadsSinceMs: number;
   readonly protocol: HealthProtocol;
@@ -30,6 +28,8 @@ export interface Facts {
   readonly isOverdue: boolean;
   /** Set while the cachegroup is dead as a whole. Its caches then need no second opinions of their own. */
   readonly cachegroupFailure: Observation | null;
+  /** Returns true if the state that routers get has ended, as after a move, and the owner is running. */
+  awaitsOwner(): boolean;
   /** Returns true if the cache has ever answered a group. */
   hasAnswered(group: GroupName): boolean;
   isOwner(observer: Observer): boolean;
@@ -52,7 +52,7 @@ export interface Decision {
    *   an answer since. Or the whole cachegroup is dead.
    * - `unknown`: the last state stays, although no monitor can confirm it.
    * - `no-state`: there is no last state, so any confirmed failure takes the cache down. If the state has ended,
-   *   only the owner's failure does.
+   *   only the owner's failure does, unless the owner is silent.
    */
   readonly row: 'status' | 'owner' | 'other' | 'waiting' | 'down' | 'unknown' | 'no-state';
   /** The observation whose verdict is served, or null if there is none. */
@@ -97,7 +97,7 @@ function firstRule(facts: Facts): Decision {
   if (last !== null) return { row: 'unknown', by: last };
   // Routers must not keep a state that has ended, so the owner needs no proof. A firewall may explain a deputy's failure.
   const byOwner = observations.find((one) => !isAnswer(one) && rankOf(one, facts) === OWNER);
-  return { row: 'no-state', by: (facts.hasEnded ? byOwner : failures[0]) ?? null };
+  return { row: 'no-state', by: (facts.awaitsOwner() ? byOwner : failures[0]) ?? null };
 }
 
 function byAnswer(answer: Observation, facts: Facts): Decision {
