@@ -10,7 +10,8 @@ const UNUSED_NAME = /TS(6133|6192|6196|6198)/;
 
 export class Copy {
   readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), 'switch-off-'));
-  readonly #sources = new Map<string, string>();
+  /** Each file as it is in the project, and with its switches. */
+  readonly #sources = new Map<string, Readonly<Record<'source' | 'switched', string>>>();
 
   /** The copy is removed when the process exits. */
   constructor(conditions: readonly Condition[]) {
@@ -19,18 +20,19 @@ export class Copy {
     fs.symlinkSync(path.join(projectRoot, 'node_modules'), this.#pathOf('node_modules'));
     for (const [file, some] of Map.groupBy(conditions.entries(), ([, { file }]) => file)) {
       const source = fs.readFileSync(this.#pathOf(file), 'utf8');
-      this.#sources.set(file, source);
-      fs.writeFileSync(this.#pathOf(file), withSwitches(source, new Map(some.map(([id, one]) => [one, id]))));
+      const switched = withSwitches(source, new Map(some.map(([id, one]) => [one, id])));
+      this.#sources.set(file, { source, switched });
     }
+    this.#writeSwitches();
   }
 
-  /** Returns the conditions without which the types are wrong. Call it once the tests are over. */
+  /** Returns the conditions without which the types are wrong. */
   *neededByTypes(conditions: readonly Condition[]): Iterable<Condition> {
     const byFile = [...Map.groupBy(conditions, ({ file }) => file).values()];
     // Each run tries one condition of every file.
     while (byFile.some(({ length }) => length > 0)) {
       const tried = byFile.flatMap((some) => some.pop() ?? []);
-      for (const [file, source] of this.#sources) {
+      for (const [file, { source }] of this.#sources) {
         const condition = tried.find((one) => one.file === file);
         fs.writeFileSync(this.#pathOf(file), condition === undefined ? source : without(source, condition));
       }
@@ -41,6 +43,11 @@ export class Copy {
       const errors = stdout.split('\n').filter((line) => !UNUSED_NAME.test(line));
       yield* tried.filter(({ file }) => errors.some((line) => line.startsWith(file)));
     }
+    this.#writeSwitches();
+  }
+
+  #writeSwitches(): void {
+    for (const [file, { switched }] of this.#sources) fs.writeFileSync(this.#pathOf(file), switched);
   }
 
   #pathOf(file: string): string {

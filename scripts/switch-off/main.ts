@@ -103,6 +103,7 @@ async function search(test: Test, pool: readonly Condition[]): Promise<void> {
 async function checkAgain(names: readonly string[]): Promise<void> {
   const before = Map.groupBy(conditions, noticedBy);
   for (const one of conditions) save(one, null);
+  for (const one of copy.neededByTypes(before.get(TYPE_CHECKER) ?? [])) save(one, TYPE_CHECKER);
   for (const test of await measure(names.filter((name) => before.has(name))))
     for (const one of before.get(test.name) ?? []) await search(test, [one]);
 }
