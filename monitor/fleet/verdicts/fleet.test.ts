@@ -80,3 +80,9 @@ describe('a cache that moves to a new cachegroup, where other groups get no answ
     assert.deepEqual(moved((fleet) => fleet.kill('a-0')).monitor('b-0').down, ['a1-0']);
   });
 });
+
+it('a monitor that starts without its network publishes no verdicts, because no state has ended', () => {
+  const fleet = new ScriptedFleet({ groups: { a: { members: 1, cachegroups: { a1: 2 } } } });
+  fleet.replyTo = () => 'silent';
+  assert.deepEqual(fleet.pass(20_000).monitor('a-0').effects('publish'), []);
+});
