@@ -1,7 +1,7 @@
 /** Just enough HTTP for the simulated caches and Traffic Ops. */
 import { STATUS_CODES } from 'node:http';
 import type { ApiRequest } from '../../sim/traffic-ops-http.ts';
-import type { Accept } from './machine/connection.ts';
+import type { Accept, Connection } from './machine/connection.ts';
 
 /** Returns the path and query of a request, or null if the bytes do not start one. */
 export const targetOf = (bytes: Buffer): string | null =>
@@ -23,9 +23,9 @@ export function response(status: number, body = '', headers = 'Content-Type: app
 
 /** Returns a server that calls `answer` for each request. */
 export const plainServer =
-  (answer: (target: string, send: (bytes: Buffer) => void) => void): Accept =>
+  (answer: (target: string, send: (bytes: Buffer) => void, connection: Connection) => void): Accept =>
   (connection) =>
   (packet) => {
     const target = typeof packet === 'string' ? null : targetOf(packet);
-    if (target !== null) answer(target, (bytes) => connection.send('client', bytes));
+    if (target !== null) answer(target, (bytes) => connection.send('client', bytes), connection);
   };

@@ -4,7 +4,7 @@ import type { CdnOptions } from './simulated-cdn.ts';
 import type { Rules } from './world.ts';
 
 /** README.md in this folder says what each kind draws. */
-export const KINDS = ['sequences', 'groups', 'sites', 'mixed', 'outages', 'snapshots'] as const;
+export const KINDS = ['sequences', 'crashes', 'groups', 'sites', 'mixed', 'outages', 'snapshots'] as const;
 
 export type Kind = (typeof KINDS)[number];
 

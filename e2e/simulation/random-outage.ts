@@ -2,7 +2,7 @@
 
 import { integerBetween, type Random, seededRandom } from '../../sim/seeded-random.ts';
 import { pick } from './random-cdn.ts';
-import { change, kill, starve } from './scenarios.ts';
+import { change, crash, kill, starve } from './scenarios.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
 import { plain, Timeline } from './timeline.ts';
@@ -123,7 +123,8 @@ export class RandomOutage {
         change(cdn, site, { state: 'silent' });
       },
       [`the monitors of ${site} die`]: () => kill(cdn, site),
-      [`cachegroup ${cachegroup} is ${state}`]: () => change(cdn, cachegroup, { state }),
+      [`cachegroup ${cachegroup} is ${state}`]: () =>
+        state === 'refusing' ? crash(cdn, cachegroup) : change(cdn, cachegroup, { state }),
       [`the path from ${owner.name} to ${cachegroup} is slow`]: () => {
         cdn.congestionMs = (from, to) =>
           from.name === owner.name && to.cachegroup === cachegroup ? 1200 : 0;

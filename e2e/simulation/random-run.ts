@@ -41,8 +41,8 @@ export async function runSeed(kind: Kind, seed: number): Promise<RunResult> {
 type Run = (fail: Fail) => Promise<RunResult['counts']>;
 
 function draw(kind: Kind, seed: number): [Pick<RandomFaults, 'cdn' | 'timeline'>, Run] {
-  if (kind === 'sequences') {
-    const sequence = new RandomSequence(seed);
+  if (kind === 'sequences' || kind === 'crashes') {
+    const sequence = new RandomSequence(seed, kind === 'crashes');
     return [sequence, (fail) => playSequence(sequence, fail)];
   }
   if (kind === 'outages') {

@@ -3,6 +3,7 @@ import { cachegroupName, cacheName } from '../../common/ids.ts';
 import { integerBetween, type Random, seededRandom } from '../../sim/seeded-random.ts';
 import { SETTLING_MS } from './exceptions.ts';
 import { pick } from './random-cdn.ts';
+import { crashes } from './random-crashes.ts';
 import { ask } from './router.ts';
 import { change, starve } from './scenarios.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
@@ -61,14 +62,17 @@ export class RandomSequence {
   readonly #groups: SimulatedCdn['document']['groups'];
   #drained = new Map<SimulatedCache['name'], 'ADMIN_DOWN'>();
   #date = FIRST_SNAPSHOT.date;
+  readonly #hasCrashes: boolean;
 
-  constructor(seed: number) {
+  /** @param hasCrashes true if most faults are to close connections */
+  constructor(seed: number, hasCrashes = false) {
     const random = seededRandom(seed);
-    const options = drawOptions(random);
+    const options = { ...drawOptions(random), ...(hasCrashes && random() < 0.3 && { hasServiceUrl: true }) };
     const cdn = new SimulatedCdn({ ...options, seed: ~seed, snapshotIntervalMs: 5000 });
     this.cdn = cdn;
     this.random = random;
     this.timeline = new Timeline(cdn.clock);
+    this.#hasCrashes = hasCrashes;
     this.#groups = cdn.document.groups;
     cdn.keepsDisks = true;
     cdn.deadMonitorsRefuse = random() < 0.3;
@@ -163,6 +167,13 @@ export class RandomSequence {
       },
       thenMs,
     ];
+    const returns = (thenMs?: number): Step => [
+      `the uplink of ${place} returns`,
+      () => this.#uplinks.delete(place),
+      thenMs,
+    ];
+    if (this.#hasCrashes && random() < 0.6)
+      return crashes(cdn, random, { start: uplink('blocked by its firewall'), end: returns() });
     const powerLoss: Step = [
       `${place} loses power`,
       () => {
@@ -181,7 +192,7 @@ export class RandomSequence {
       ],
       () => [
         uplink(pick(random, ['down', 'down', 'hidden']), 5000 + 25_000 * random()),
-        [`the uplink of ${place} returns`, () => this.#uplinks.delete(place), 2000 + 23_000 * random()],
+        returns(2000 + 23_000 * random()),
         dark,
       ],
       () => [

@@ -50,6 +50,17 @@ export function change({ caches }: SimulatedCdn, prefix: string, values: Partial
   for (const cache of caches) if (cache.name.startsWith(prefix)) Object.assign(cache, values);
 }
 
+/** Kills the processes of the caches whose names begin with `prefix`. */
+export function crash(cdn: SimulatedCdn, prefix: string): void {
+  change(cdn, prefix, { state: 'refusing' });
+  for (const cache of cdn.caches) if (cache.name.startsWith(prefix)) cache.connections.closeAll();
+}
+
+/** Makes the caches whose names begin with `prefix` close their idle connections. */
+export function reload({ caches }: SimulatedCdn, prefix: string): void {
+  for (const cache of caches) if (cache.name.startsWith(prefix)) cache.connections.closeIdle();
+}
+
 /** Runs the CDN, and fails if a monitor that serves has any other caches down than these. */
 export async function keepsDown(cdn: SimulatedCdn, expected: readonly string[], ms: number): Promise<void> {
   for (let leftMs = ms; leftMs > 0; leftMs -= 200) {

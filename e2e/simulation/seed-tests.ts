@@ -6,6 +6,7 @@ import { runSeed } from './random-run.ts';
 /** The number of seeds of each kind that `npm test` runs. */
 export const SAMPLE: Readonly<Record<Kind, number>> = {
   sequences: 3,
+  crashes: 2,
   groups: 2,
   sites: 2,
   mixed: 4,

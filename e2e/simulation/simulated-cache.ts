@@ -1,5 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import { OpenConnections } from './open-connections.ts';
 import { response } from './plain-http.ts';
 import { addressOf, type Edit, placeOf, type World, type WorldMonitor } from './world.ts';
 
@@ -64,6 +65,7 @@ export class SimulatedCache {
   lacksPayload = (_monitor: WorldMonitor, _family: Family): boolean => false;
   /** Returns how much longer its service URL takes for this monitor. */
   serviceDelayMs = (_monitor: WorldMonitor): number => 0;
+  readonly connections: OpenConnections;
   readonly #world: World;
   readonly #counters = { bytes: 1e12, shownBytes: 1e12, videoBytes: 1e9, responses: 1e6, errors: 0 };
   #countedMs: number;
@@ -73,6 +75,7 @@ export class SimulatedCache {
 
   constructor(world: World, index: number, place: Pick<SimulatedCache, 'name' | 'cachegroup' | 'site'>) {
     this.#world = world;
+    this.connections = new OpenConnections(world.clock);
     this.name = place.name;
     this.firstCachegroup = this.cachegroup = place.cachegroup;
     this.site = place.site;

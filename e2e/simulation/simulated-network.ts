@@ -107,16 +107,22 @@ export class SimulatedNetwork {
         if (cache.state === 'silent' || cache.silentFamily === family || isHanging) return 'silent';
         return cache.state === 'refusing' ? 'refused' : 'open';
       },
-      accept: plainServer((target, sendNow) => {
-        const lateMs = world.congestionMs(from, cache);
-        const send =
-          lateMs === 0 ? sendNow : (bytes: Buffer) => world.clock.after(lateMs, () => sendNow(bytes));
-        if (from.mode !== 'reference') this.polls.set(cache.name, (this.polls.get(cache.name) ?? 0) + 1);
-        if (path() === 'forbidden') send(response(403));
-        else if (target.startsWith(NEW_PATH) && cache.lacks.includes('path')) send(response(404));
-        else if (cache.answer(target, from, family, send))
-          from.answeredMs.set(cache.cachegroup, world.clock.nowMs);
-      }),
+      accept: cache.connections.track(
+        plainServer((target, write, connection) => {
+          const sendNow = (bytes: Buffer): void => {
+            write(bytes);
+            cache.connections.responded(connection);
+          };
+          const lateMs = world.congestionMs(from, cache);
+          const send =
+            lateMs === 0 ? sendNow : (bytes: Buffer) => world.clock.after(lateMs, () => sendNow(bytes));
+          if (from.mode !== 'reference') this.polls.set(cache.name, (this.polls.get(cache.name) ?? 0) + 1);
+          if (path() === 'forbidden') send(response(403));
+          else if (target.startsWith(NEW_PATH) && cache.lacks.includes('path')) send(response(404));
+          else if (cache.answer(target, from, family, send))
+            from.answeredMs.set(cache.cachegroup, world.clock.nowMs);
+        }),
+      ),
     };
   }
 

@@ -209,7 +209,7 @@ export class ExtraPolls {
       path: purpose !== 'request' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
       keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
       idleMs: KEPT_MS,
-      retriesRefusals: () => entry.retries,
+      retriesErrors: () => entry.retries,
       alwaysRetries: () => entry.retries,
       onRetry: () => entry.onRetry?.(),
     });

@@ -187,10 +187,17 @@ export class LocalPolls implements PollResults {
   }
 
   #recordSample(cache: MonitoredCache, poll: ParsedPoll, sample: Sample): Answer {
-    const { poller, family, endMs, monotonicMs, durationMs, dateMs, serviceTimeMs } = poll;
+    const { poller, family, endMs, monotonicMs, durationMs, dateMs, serviceTimeMs, followsClose } = poll;
     const before = this[poller];
     const timeMs = resultTimeMs(sample, endMs);
-    const timing = { timeMs, monotonicMs, durationMs, missedPolls: before.failures, dateMs };
+    const timing = {
+      timeMs,
+      monotonicMs,
+      durationMs,
+      missedPolls: before.failures,
+      dateMs,
+      isExtra: followsClose,
+    };
     const averaging =
       poller === 'stat' ? STAT_AVERAGING : { polls: cache.historyPolls, error: MAX_HEALTH_RATE_ERROR };
     let vitals = computeVitals(sample, timing, cache.monitoredInterfaces, before.vitals, averaging);

@@ -20,6 +20,8 @@ export interface ParsedPoll {
   /** The payload exceeds a limit of the parser. */
   readonly isTooLarge?: true | undefined;
   readonly durationMs: number;
+  /** True if the cache has closed a connection, and was polled early for that. */
+  readonly followsClose?: boolean | undefined;
   /** The `Date` header in ms since the epoch, if the response has one. */
   readonly dateMs?: number | undefined;
   readonly outcome: Extract<ParseOutcome, { kind: 'sample' }> | ({ readonly kind: 'error' } & PollError);

@@ -30,6 +30,8 @@ export interface Reading {
   /** True if some counters may still be those of the refresh before `stampMs`. */
   readonly isRefreshing?: boolean | undefined;
   readonly missedPolls: number;
+  /** True if it may come just after the last one. It then prolongs the window, so that a burst is no overload. */
+  readonly isExtra?: boolean | undefined;
 }
 
 /** Every cache refreshes its counters at least this often. If they stay the same for longer, it is idle. */
@@ -121,7 +123,7 @@ export class TrafficWindow {
     const { bytesOut, requestedMs, arrivedMs, stampMs, missedPolls } = reading;
     const before = this.#bytesOut;
     const hasChanged = anyCounter(bytesOut, before, (now, last) => now !== 0n && now !== last);
-    this.#polls += 1 + missedPolls;
+    this.#polls += (reading.isExtra ? 0 : 1) + missedPolls;
     this.#averaging = averaging;
     this.isInterrupted = false;
     const hasCounters = anyCounter(bytesOut, before, (now) => now !== 0n);

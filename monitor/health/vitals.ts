@@ -47,6 +47,8 @@ export interface PollTiming {
   readonly durationMs: number;
   /** Failed polls since the last successful one. */
   readonly missedPolls: number;
+  /** As in `Reading`. */
+  readonly isExtra?: boolean | undefined;
   /** The `Date` header in ms since the epoch, if the response has one. */
   readonly dateMs?: number | undefined;
 }
@@ -175,6 +177,7 @@ function readingOf(sample: Sample, timing: PollTiming, monitored: Interfaces): R
     isLive: refreshMs === 0,
     isRefreshing: sample.isRefreshing,
     missedPolls: timing.missedPolls,
+    isExtra: timing.isExtra,
   };
 }
 

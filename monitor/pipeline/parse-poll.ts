@@ -46,7 +46,7 @@ const failed = (reason: string): Work<ParseOutcome> => oneStep(() => ({ kind: 'e
 
 /** Combines the times of a poll with its parsed body. */
 export function toParsedPoll(
-  { target, probe, endMs, monotonicMs, durationMs, stalledMs, outcome }: PollResult,
+  { target, probe, endMs, monotonicMs, durationMs, stalledMs, outcome, followsClose }: PollResult,
   poller: PollerName,
   parsed: ParseOutcome,
 ): ParsedPoll {
@@ -62,6 +62,7 @@ export function toParsedPoll(
     endMs: Math.round(endMs - ageMs),
     monotonicMs: monotonicMs - ageMs,
     durationMs,
+    followsClose,
     dateMs: answer?.dateMs,
     pathMs: answer?.pathMs,
     serviceMs: service?.durationMs,

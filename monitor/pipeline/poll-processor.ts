@@ -6,7 +6,7 @@ import { monotonicNow } from '../../common/time.ts';
 import { finish, type Work } from '../../common/work.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import { needsOtherFamily, retryDelayMs } from '../health/early-polls.ts';
+import { needsOtherFamily, RESTART_POLLS, retryDelayMs } from '../health/early-polls.ts';
 import { isLastSentPollRecent } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { type ParsedPoll, type PollerName, wholeMs } from '../health/parsed-poll.ts';
@@ -146,7 +146,8 @@ export class PollProcessor {
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
       ticks: this.counters[poller],
       pathTo: (cache) => review?.pathTo(cache),
-      retriesRefusals: (cache, family) =>
+      pollsAfterClose: poller === 'health',
+      retriesErrors: (cache, family) =>
         review !== null && states.get(cache)?.toleratesFailure(family) !== true,
       onRetry:
         poller === 'health' && review !== null ? (cache, family) => review.retried(cache, family) : undefined,
@@ -253,6 +254,10 @@ export class PollProcessor {
     const { verdict } = state;
     const { health } = state.polls;
     if (needsOtherFamily(poll, before, state)) this.#pollers.health.pollSoon(cache);
+    if (outcome.kind === 'error' && poll.followsClose) this.#awaitRestart(state, RESTART_POLLS);
+    // Once a failure counts, a skipped poll would only delay the cache's return.
+    if (outcome.kind === 'error' && state.undecidedFamily === null)
+      this.#pollers.health.keepRegularPoll(cache);
     this.recent.record(cache, {
       timeMs: endMs,
       isAvailable: verdict?.isAvailable ?? false,
@@ -269,6 +274,18 @@ export class PollProcessor {
       if (state.undecidedFamily !== null) this.pollSoon(state.monitored.name, state.undecidedFamily);
     };
     setTimeout(poll, retryDelayMs(state.monitored, this.#intervalsMs.health, durationMs)).unref();
+  }
+
+  /** Polls a crashed cache a few more times in this interval, unless `health.fall` or `health.rise` does so already. */
+  #awaitRestart(state: CacheState, polls: number): void {
+    const poll = (): void => {
+      const { ipv4, ipv6 } = state.polls.failing;
+      if (ipv4 === null && ipv6 === null) return;
+      const family = ipv6 === null ? 'ipv4' : ipv4 === null ? 'ipv6' : undefined;
+      if (state.undecidedFamily === null) this.#pollers.health.pollSoon(state.monitored.name, family);
+      if (polls > 1) this.#awaitRestart(state, polls - 1);
+    };
+    setTimeout(poll, this.#intervalsMs.health / (RESTART_POLLS + 1)).unref();
   }
 }
 

@@ -13,6 +13,7 @@ import { trustContext } from '../../common/http/trust.ts';
 import { inNextIteration } from '../../common/slicer.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, cacheBodies } from './body-budget.ts';
+import type { CloseHints } from './close-hints.ts';
 import type { EventLoopStalls } from './event-loop-stalls.ts';
 import { Exchange, type ExchangeConnection, type Expectations } from './exchange.ts';
 import { ResponseError } from './fetch-failure.ts';
@@ -44,6 +45,8 @@ export interface ConnectionOptions {
   readonly keepAlive: boolean;
   /** A connection that was idle for longer is not reused. */
   readonly idleMs: number;
+  /** Learns when the server closes an idle connection. */
+  readonly closes?: CloseHints | undefined;
   /** Returns the trusted CAs for each new connection, or undefined for the system's. */
   readonly secureContext?: (() => SecureContext | undefined) | undefined;
   /** Defaults to the system timers. */
@@ -321,7 +324,11 @@ export class CacheConnection implements ExchangeConnection {
     const awaiting = this.#awaiting;
     const wasReused = this.#isReused;
     this.destroySocket();
-    if (awaiting === null) return;
+    if (awaiting === null) {
+      const nowMs = this.timers.now();
+      this.#options.closes?.closed(nowMs, nowMs - this.#usedMs);
+      return;
+    }
     const { exchange, parser } = awaiting;
     const isDropped = error === null || isConnectionDropped(error);
     // The server may close a kept-alive connection just as it is reused. Retry once on a new one.

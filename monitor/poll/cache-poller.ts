@@ -26,6 +26,8 @@ export interface PollResult {
   /** The response may have waited this long: for a stalled event loop, or for the service URL. */
   readonly stalledMs: number;
   readonly outcome: FetchOutcome;
+  /** True if the cache has closed a connection, and was polled early for that. */
+  readonly followsClose?: boolean;
 }
 
 /** The result of a poll that ends now. */
@@ -37,6 +39,7 @@ export class FinishedPoll implements PollResult {
   readonly outcome: FetchOutcome;
   readonly durationMs: number;
   readonly stalledMs: number;
+  followsClose = false;
 
   /** @param stalledMs the event loop's stalls from `startMs` to `nowMs`, which are on the clock of the timers */
   constructor(
@@ -67,8 +70,10 @@ export interface PollerOptions {
   readonly onResult: (result: PollResult) => unknown;
   /** Counts the ticks for the metrics. */
   readonly ticks?: TickObserver;
-  /** Returns true if a refusal counts only when it happens twice, half the timeout apart. Defaults to false. */
-  readonly retriesRefusals?: (cache: CacheName, family: Family) => boolean;
+  /** True if a cache is polled early when it closes a connection, as it does in a crash. Defaults to false. */
+  readonly pollsAfterClose?: boolean;
+  /** As in `RetryingConnectionOptions`. Defaults to false. */
+  readonly retriesErrors?: (cache: CacheName, family: Family) => boolean;
   /** Called when a poll has had no response for half its timeout, and is sent again. */
   readonly onRetry?: ((cache: CacheName, family: Family) => void) | undefined;
   /** Returns the path to a far cache. */
@@ -97,6 +102,10 @@ interface PolledTarget {
   missedTicks: number;
   /** Ticks are skipped until this time on the clock of the timers; 0 if not paused. */
   pausedUntilMs: number;
+  /** True from a closed connection until the poll for it. */
+  hasClosed: boolean;
+  /** Closed connections are ignored until this time on the clock of the timers. */
+  ignoresClosesUntilMs: number;
 }
 
 /** A connection that is used less often costs more in memory than it saves in time. */
@@ -133,6 +142,8 @@ export class CachePoller {
         running: false,
         missedTicks: 0,
         pausedUntilMs: 0,
+        hasClosed: false,
+        ignoresClosesUntilMs: 0,
       }),
       close: closeConnections,
       onTick: (polled, lateMs) => this.#onTick(polled, lateMs),
@@ -178,6 +189,11 @@ export class CachePoller {
     this.#loop.pollSoon(cache);
   }
 
+  /** An early poll normally replaces a regular one within half an interval. This keeps the next regular poll. */
+  keepRegularPoll(cache: CacheName): void {
+    this.#loop.keepTick(cache);
+  }
+
   stop(): void {
     this.#loop.stop();
     this.#stalls.stop();
@@ -209,6 +225,8 @@ export class CachePoller {
     const probe = polled.target.probes[probeIndex];
     const { options } = this.#loop;
     if (probe === undefined || options === null) return;
+    const followsClose = polled.hasClosed;
+    polled.hasClosed = false;
     polled.running = true;
     const startMs = this.#timers.now();
     const stalledBeforeMs = this.#stalls.totalAt(startMs);
@@ -219,28 +237,44 @@ export class CachePoller {
       if (!keepsConnections(target, options)) closeConnections(polled);
       this.#end(polled, outcome.kind === 'answer' ? 'slow' : 'failing');
       const result = new FinishedPoll(target, probe, outcome, startMs, nowMs, stalledMs);
+      result.followsClose = followsClose;
       polled.running = true;
       // A large body skips the backlog, where it would not count against the body budget.
       if (outcome.kind === 'answer' && outcome.body.length > SMALL_BYTES) this.#report(polled, result);
       else results.add(() => this.#report(polled, result));
     };
     polled.connections ??= [];
-    const connection = polled.connections[probeIndex] ?? this.#connect(polled.target, probe, options);
+    const connection = polled.connections[probeIndex] ?? this.#connect(polled, probe, options);
     polled.connections[probeIndex] = connection;
     connection.fetch(done);
   }
 
-  #connect(target: PollTarget, probe: Probe, options: PollOptions): ProbeConnection {
-    const { onRetry, retriesRefusals } = this.#options;
+  /** A crash closes the connections of both URLs and both IP families, and one poll is enough for all. */
+  #onClose(polled: PolledTarget, family: Family, intervalMs: number): void {
+    const nowMs = this.#timers.now();
+    if (polled.running || nowMs < polled.ignoresClosesUntilMs) return;
+    polled.ignoresClosesUntilMs = nowMs + intervalMs;
+    polled.hasClosed = true;
+    this.pollSoon(polled.target.cache, family);
+  }
+
+  #connect(polled: PolledTarget, probe: Probe, options: PollOptions): ProbeConnection {
+    const { onRetry, retriesErrors, pollsAfterClose } = this.#options;
+    const { target } = polled;
     const { family } = probe;
+    const { intervalMs } = options;
+    const roundMs = intervalMs * target.probes.length;
     return connectProbe(target, probe, {
       accept: options.accept,
       userAgent: this.#options.userAgent,
       path: target.isFar && this.#options.pathTo?.(target.cache),
       maxBodyBytes: options.maxBodyBytes,
       keepAlive: keepsConnections(target, options),
-      idleMs: Math.max(60_000, options.intervalMs * target.probes.length * 2),
-      retriesRefusals: () => retriesRefusals?.(target.cache, family) ?? false,
+      idleMs: Math.max(60_000, 2 * roundMs),
+      hints: pollsAfterClose
+        ? { intervalMs, roundMs, onHint: () => this.#onClose(polled, family, intervalMs) }
+        : undefined,
+      retriesErrors: () => retriesErrors?.(target.cache, family) ?? false,
       onRetry: onRetry && (() => onRetry(target.cache, family)),
       secureContext: this.#options.secureContext,
       gzip: this.#options.gzip,

@@ -77,6 +77,10 @@ export interface FetchFailure {
 export const isNoResponse = ({ class: failureClass, status }: FetchFailure): boolean =>
   failureClass === 'timeout' || status === undefined;
 
+/** Returns true if a host or a firewall has refused the connection, or has ended it. */
+export const isRefusal = ({ class: failureClass }: FetchFailure): boolean =>
+  failureClass === 'refused' || failureClass === 'reset';
+
 const NETWORK_FAILURES: ReadonlySet<FailureClass> = new Set([
   'timeout',
   'refused',

@@ -70,6 +70,11 @@ export class PollLoop<
     if (this.#states.has(name)) this.#schedule?.addEarly(name);
   }
 
+  /** Gives a target its next regular tick, however soon after an early one that is. */
+  keepTick(name: string): void {
+    this.#schedule?.keepTick(name);
+  }
+
   stop(): void {
     this.#schedule?.stop();
     this.#schedule = null;

@@ -46,7 +46,7 @@ function connectionOf(t: TestContext, probe: Probe, context?: SecureContext) {
   const budget = new BodyBudget(30_000);
   const connection = connectProbe({ ...target, authorization: 'Basic YTpi', probes: [probe] }, probe, {
     ...{ accept: 'text/json', userAgent: 'tm', maxBodyBytes: 50_000, keepAlive: true, idleMs: 60_000 },
-    ...{ timers, budget, retriesRefusals: () => false, secureContext: () => context },
+    ...{ timers, budget, retriesErrors: () => false, secureContext: () => context },
   });
   t.after(() => connection.close());
   const poll = (): Promise<FetchOutcome> => new Promise((resolve) => connection.fetch(resolve));

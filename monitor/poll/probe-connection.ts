@@ -2,6 +2,7 @@
 
 import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, type BodyHolder, cacheBodies } from './body-budget.ts';
+import { CloseHints, type CloseHintsOptions } from './close-hints.ts';
 import { durationOf, evictedOutcome, type FetchOutcome, type ServiceTime } from './fetch-outcome.ts';
 import { type GzipGuard, mayCrashOnGzip } from './gzip-guard.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
@@ -14,7 +15,10 @@ export interface ProbeConnection extends Pick<RetryingConnection, 'fetch' | 'rec
 }
 
 /** The options that the target and the probe do not give. */
-export interface ProbeOptions extends Omit<RetryingConnectionOptions, 'url' | 'fqdn' | 'timeoutMs'> {
+export interface ProbeOptions
+  extends Omit<RetryingConnectionOptions, 'url' | 'fqdn' | 'timeoutMs' | 'closes'> {
+  /** Without it, closed connections are ignored. */
+  readonly hints?: CloseHintsOptions | undefined;
   /** Without it, `stats_over_http` is never asked for gzip. */
   readonly gzip?: GzipGuard | undefined;
 }
@@ -30,6 +34,9 @@ const NO_REQUEST: ProbeConnection = {
 
 export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOptions): ProbeConnection {
   const { fqdn, timeoutMs, authorization } = target;
+  // The two URLs may lead to servers with different habits.
+  const closes = (): CloseHints | undefined =>
+    options.hints && new CloseHints(options.hints, (options.timers ?? systemTimers).now());
   const payload =
     probe.kind === 'noop'
       ? NO_REQUEST
@@ -39,6 +46,7 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
           fqdn,
           timeoutMs,
           authorization,
+          closes: closes(),
           aliases: () => aliasesOf(target),
           asksForGzip: mayCrashOnGzip(target, probe.url)
             ? () => options.gzip?.allows(target, monotonicNow()) ?? false
@@ -52,6 +60,7 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
     timeoutMs,
     accept: '*/*',
     expects: probe.service,
+    closes: closes(),
     // This URL may lead to `stats_over_http` too.
     asksForGzip: () => false,
   });

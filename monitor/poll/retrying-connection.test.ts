@@ -12,10 +12,10 @@ import { RetryingConnection } from './retrying-connection.ts';
 const TIMEOUT_MS = 2000;
 
 /** Creates a connection with manual timers. It is closed after the test. */
-function connectionTo(t: TestContext, port: number, retriesRefusals = false) {
+function connectionTo(t: TestContext, port: number, retriesErrors = false) {
   const timers = new ManualTimers();
   const options = optionsFor(`http://127.0.0.1:${port}/`, { timeoutMs: TIMEOUT_MS, timers });
-  const connection = new RetryingConnection({ ...options, retriesRefusals: () => retriesRefusals });
+  const connection = new RetryingConnection({ ...options, retriesErrors: () => retriesErrors });
   t.after(() => connection.close());
   return { connection, timers };
 }

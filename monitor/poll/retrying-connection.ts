@@ -1,13 +1,11 @@
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { CacheConnection, type ConnectionOptions } from './cache-connection.ts';
-import { isNoResponse } from './fetch-failure.ts';
+import { isNoResponse, isRefusal } from './fetch-failure.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
 
 export interface RetryingConnectionOptions extends ConnectionOptions {
-  /**
-   * Returns true if a failure without a response counts only when it happens twice, half the timeout apart.
-   */
-  readonly retriesRefusals: () => boolean;
+  /** Returns true if an error such as "no route" counts only when it happens twice, half the timeout apart. */
+  readonly retriesErrors: () => boolean;
   /** Returns true if even the first request and those after a failure are retried. */
   readonly alwaysRetries?: () => boolean;
   /** Called just before a retry. */
@@ -20,8 +18,8 @@ export interface RetryingConnectionOptions extends ConnectionOptions {
  *
  * - A firewall that has forgotten a kept-alive connection drops its packets, while a new connection works. The
  *   first request stays open, so a slow cache loses nothing. This retry is sent only if the last response was fast.
- * - A refusal may come from a firewall, and "no route" may be temporary. If `retriesRefusals` returns true, such a
- *   failure counts only when it happens twice.
+ * - An error such as "no route" may be temporary. If `retriesErrors` returns true, it counts only when it happens
+ *   twice. A refusal counts at once, because that is what a crashed cache sends.
  *
  * The first good answer wins, and the poll fails only when both requests have failed.
  */
@@ -62,13 +60,15 @@ export class RetryingConnection {
           if (pending > 0) return;
           if (
             isUnanswered &&
+            !isRefusal(outcome.failure) &&
             this.#second === null &&
             elapsedMs < halfMs &&
-            this.#options.retriesRefusals()
+            this.#options.retriesErrors()
           ) {
             this.#timer ??= this.#timers.set(retry, halfMs - elapsedMs);
             return;
           }
+          this.#options.closes?.failed(this.#timers.now());
         }
         this.#wasFast = !isUnanswered && (connection === this.#second || elapsedMs < halfMs);
         this.#wasUnanswered = isUnanswered;

@@ -95,6 +95,11 @@ export class Schedule {
     if (this.#timer !== null && isTooLate) this.#wait(this.#completed + 1);
   }
 
+  /** Gives a member its next regular tick, however soon after an early one that is. */
+  keepTick(id: string): void {
+    this.#displaced.delete(id);
+  }
+
   add(id: string): void {
     // The slots before the awaited one are empty. Mark the past ones as completed, or the new member would
     // get a tick outside its slot.

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Spacing } from '../../common/spacing.ts';
 import { OpenStreams } from './http/open-streams.ts';
 
 /** More than any CDN has. Each monitor costs a connection. */
@@ -7,8 +8,11 @@ const MAX_MONITORS = 1000;
 /** Changes are batched, so that a mass failure sends one event to each monitor. */
 const BATCH_MS = 20;
 
-/** The minimum time between two events. Listeners need no more, and hundreds of writes take milliseconds. */
+/** The time between two events. Listeners need no more, and hundreds of writes take milliseconds. */
 export const SPACING_MS = 250;
+
+/** After a calm time, this many events need no pause, so that the steps of one verdict do not wait. */
+const BURST = 3;
 
 /** CrStates may not show a change this recent yet, so a second event follows. */
 const RECENT_MS = 20;
@@ -26,9 +30,9 @@ export const NEWS_MS = 5000;
 export class ChangeNotifications {
   readonly #streams: OpenStreams;
   readonly #recentMs: number;
-  #next: NodeJS.Timeout | null = null;
+  readonly #spacing = new Spacing();
+  #next: { readonly timer: NodeJS.Timeout; readonly dueMs: number } | null = null;
   #changedMs = Number.NEGATIVE_INFINITY;
-  #sentMs = Number.NEGATIVE_INFINITY;
 
   /** @param recentMs events are repeated until a change is this old */
   constructor(maxMonitors = MAX_MONITORS, recentMs = RECENT_MS) {
@@ -39,7 +43,7 @@ export class ChangeNotifications {
   /** Announces a change. Costs nothing while there are no listeners. */
   publish(): void {
     this.#changedMs = performance.now();
-    if (this.#streams.size > 0) this.#scheduleSend();
+    if (this.#streams.size > 0) this.#scheduleSend(BURST);
   }
 
   /** Sends a line of JSON in the field `news`, which earlier releases and other clients of the stream ignore. */
@@ -58,15 +62,19 @@ export class ChangeNotifications {
     this.#streams.close();
   }
 
-  #scheduleSend(): void {
-    const waitMs = Math.max(BATCH_MS, this.#sentMs + SPACING_MS - performance.now());
-    this.#next ??= setTimeout(() => this.#send(), waitMs).unref();
+  #scheduleSend(burst: number): void {
+    const nowMs = performance.now();
+    const dueMs = Math.max(nowMs + BATCH_MS, this.#spacing.nextMs(SPACING_MS, burst));
+    if (this.#next !== null && this.#next.dueMs <= dueMs) return;
+    clearTimeout(this.#next?.timer);
+    this.#next = { timer: setTimeout(() => this.#send(), dueMs - nowMs).unref(), dueMs };
   }
 
   #send(): void {
     this.#next = null;
-    this.#sentMs = performance.now();
+    const nowMs = performance.now();
+    this.#spacing.addRun(nowMs, SPACING_MS);
     this.#streams.write('data:\n\n');
-    if (this.#sentMs - this.#changedMs < this.#recentMs) this.#scheduleSend();
+    if (nowMs - this.#changedMs < this.#recentMs) this.#scheduleSend(1);
   }
 }

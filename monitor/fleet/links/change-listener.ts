@@ -1,5 +1,6 @@
 import { backoffDelay } from '../../../common/backoff.ts';
 import type { HttpClient } from '../../../common/http/client.ts';
+import { Spacing } from '../../../common/spacing.ts';
 import { monotonicClock } from '../../../common/time.ts';
 import { NEWS_ROUTE } from '../../api/paths.ts';
 import { secureUrl } from '../../poll/redirect.ts';
@@ -126,8 +127,8 @@ export const earlySpacingMs = (intervalMs: number, count: number): number =>
 export class EarlyPolls {
   readonly #spacingMs: () => number;
   readonly #poll: () => boolean;
-  #lastMs = Number.NEGATIVE_INFINITY;
-  #timer: NodeJS.Timeout | null = null;
+  readonly #spacing = new Spacing();
+  #next: { readonly timer: NodeJS.Timeout; readonly dueMs: number } | null = null;
 
   /**
    * @param spacingMs returns the minimum time between two early polls
@@ -139,28 +140,29 @@ export class EarlyPolls {
     this.#poll = poll;
   }
 
-  request(): void {
-    if (this.#timer !== null) return;
-    const waitMs = this.#lastMs + this.#spacingMs() - performance.now();
-    this.#timer = setTimeout(
-      () => {
-        this.#timer = null;
-        this.#lastMs = performance.now();
-        if (!this.#poll()) this.request();
-      },
-      Math.max(0, waitMs),
-    );
+  /** @param burst as in `Spacing` */
+  request(burst = 1): void {
+    const nowMs = performance.now();
+    const dueMs = Math.max(nowMs, this.#spacing.nextMs(this.#spacingMs(), burst));
+    if (this.#next !== null && this.#next.dueMs <= dueMs) return;
+    this.close();
+    this.#next = { timer: setTimeout(() => this.#run(), dueMs - nowMs), dueMs };
   }
 
   /** Like `request`, but starts the poll before it returns if the spacing allows that. */
   requestNow(): void {
-    if (this.#timer !== null) return;
-    const isDue = performance.now() >= this.#lastMs + this.#spacingMs();
-    if (isDue) this.#lastMs = performance.now();
-    if (!isDue || !this.#poll()) this.request();
+    if (this.#next !== null) return;
+    if (performance.now() >= this.#spacing.nextMs(this.#spacingMs())) this.#run();
+    else this.request();
   }
 
   close(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    clearTimeout(this.#next?.timer);
+  }
+
+  #run(): void {
+    this.#next = null;
+    this.#spacing.addRun(performance.now(), this.#spacingMs());
+    if (!this.#poll()) this.request();
   }
 }

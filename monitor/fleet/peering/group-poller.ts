@@ -57,6 +57,9 @@ interface PolledGroup {
 /** Early reports have only the changes, so they can follow each other more closely than whole CrStates. */
 const EARLY_REPORT_SPACING_MS = 250;
 
+/** A failure, its proof and the second opinions follow each other closely, so this many reports need no pause. */
+const NEWS_BURST = 4;
+
 /** If more groups than this have news, each further one prolongs the pause between early polls, up to a limit. */
 const MANY_GROUPS = { count: 4, delayMs: 125, maxDelayMs: 1250 };
 
@@ -124,10 +127,14 @@ export class GroupPoller {
     return !this.#options.links.missing.has(url, OBSERVATIONS_ROUTE);
   }
 
+  #sendsOnlyReports({ members }: Link): boolean {
+    return members.every((member) => this.#sendsReports(member));
+  }
+
   #open(target: Link, options: PeerPollOptions): PolledGroup {
     const spacingMs = (): number => {
       const wholeMs = earlySpacingMs(options.intervalMs, this.#loop.states.size);
-      const hasReports = target.members.every((member) => this.#sendsReports(member));
+      const hasReports = this.#sendsOnlyReports(target);
       return (hasReports ? Math.min(wholeMs, EARLY_REPORT_SPACING_MS) : wholeMs) + this.newsDelayMs;
     };
     const early = new EarlyPolls(spacingMs, () => {
@@ -169,10 +176,14 @@ export class GroupPoller {
   #listen(polled: PolledGroup, member: Member): void {
     const onChange = (): void => {
       polled.hasNews = true;
-      polled.early.request();
+      this.#fetchNews(polled);
     };
     polled.stream?.listener?.close();
     polled.stream = { member, listener: this.#options.listen?.(member.url, onChange) };
+  }
+
+  #fetchNews({ early, target }: PolledGroup): void {
+    early.request(this.#sendsOnlyReports(target) && this.newsDelayMs <= 0 ? NEWS_BURST : 1);
   }
 
   #isBetterToListenTo({ stream }: PolledGroup, member: Member): boolean {
@@ -199,6 +210,7 @@ export class GroupPoller {
       // After an outage the listener may be waiting to reconnect, or on a dead connection.
       if (!isListening || this.#isBetterToListenTo(polled, member)) this.#listen(polled, member);
       if (isEarly && polled.isTickDue) this.#tick(polled);
+      if (polled.hasNews) this.#fetchNews(polled);
     });
   }
 

@@ -130,7 +130,7 @@ class TrialPolls {
   async #send(target: PollTarget, probe: Probe): Promise<ParseOutcome> {
     const connection = this.#singlePolls.connect(target, probe, this.#options.settings(), {
       keepAlive: false,
-      retriesRefusals: () => false,
+      retriesErrors: () => false,
       idleMs: target.timeoutMs,
     });
     const { promise, resolve } = Promise.withResolvers<ParseOutcome>();

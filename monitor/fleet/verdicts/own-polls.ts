@@ -26,6 +26,8 @@ type Draft = Omit<Observation, 'observer' | 'sequence' | 'changedMs'>;
 interface Failures {
   /** The time at which the first one was overdue. */
   readonly sinceMs: number;
+  /** The end of the first one if it came without a wait. Earlier responses may be from before an outage. */
+  readonly refusedMs: number;
   readonly polls: Streak;
   /** The start of the latest retry. */
   retriedMs: number;
@@ -194,7 +196,11 @@ export class OwnPolls {
     const { cache, path } = address;
     // After a stall, `nowMs - durationMs` would date a request from an outage after its end.
     const startMs = endMs - durationMs;
-    const failures = this.#continueFailures(address, startMs);
+    const failures = this.#continueFailures(
+      address,
+      startMs,
+      durationMs < cache.timeoutMs / 2 ? endMs : NEVER,
+    );
     const wasConfirmed = failures.isConfirmed;
     failures.polls.add(FAILED);
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
@@ -259,8 +265,7 @@ export class OwnPolls {
 
   #confirm(address: Address, failures: Failures, nowMs: number): boolean {
     if (failures.isConfirmed) return true;
-    if (address.cache.state.monitored.isFar && !failures.polls.isEnough(PASSED, FAILED, FROM_AFAR))
-      return false;
+    if (address.cache.state.monitored.isFar && !this.#hasFailedTwice(address, failures)) return false;
     const { cachegroup, timeoutMs, addresses } = address.cache;
     const { network, config, self } = this.#known;
     // A later failure over the other IP family serves as the second request.
@@ -269,13 +274,12 @@ export class OwnPolls {
       ...both.map((one) => (one.sinceMs >= failures.sinceMs ? one.attemptMs : NEVER)),
     );
     // If that family has just failed, the cache has been silent since then.
-    const sinceMs = Math.min(
-      failures.sinceMs,
-      ...both.filter(({ polls }) => polls.failed <= URGENT_FAILURES).map((one) => one.sinceMs),
-    );
+    const recent = [failures, ...both.filter(({ polls }) => polls.failed <= URGENT_FAILURES)];
+    const sinceMs = Math.min(...recent.map((one) => one.sinceMs));
+    const refusedMs = Math.min(...recent.map((one) => one.refusedMs));
     const silentMs = Math.min(sinceMs, self.paths.get(address.path)?.failingMs ?? sinceMs);
     const from = (ms: number): number =>
-      Math.max(ms - networkToleranceMs(timeoutMs), attemptMs - timeoutMs - config.intervalMs);
+      Math.max(ms - networkToleranceMs(timeoutMs), refusedMs, attemptMs - timeoutMs - config.intervalMs);
     const isUrgent = failures.polls.failed <= URGENT_FAILURES;
     // The end of an outage is known only to within the jitter.
     const untilMs = isUrgent ? attemptMs : attemptMs - JITTER_MS;
@@ -291,8 +295,14 @@ export class OwnPolls {
     return failures.isConfirmed;
   }
 
+  /** The first failure may be that of any cache of the cachegroup, if none has answered since. */
+  #hasFailedTwice({ path }: Address, { polls, sinceMs }: Failures): boolean {
+    const failingMs = this.#known.self.paths.get(path)?.failingMs ?? sinceMs;
+    return polls.isEnough(PASSED, FAILED, FROM_AFAR) || failingMs < sinceMs;
+  }
+
   /** Continues the failures of an address, unless this monitor has not polled it for a while, or they are outdated. */
-  #continueFailures(address: Address, startMs: number): Failures {
+  #continueFailures(address: Address, startMs: number, refusedMs = NEVER): Failures {
     const { nowMs, config, pace } = this.#known;
     const { cache, answeredMs, observations } = address;
     const known = this.#failures.get(address);
@@ -303,7 +313,7 @@ export class OwnPolls {
       nowMs - answeredMs > refutingMs(config, cache.addresses.length, cache.timeoutMs) &&
       !observations.some(isAnswer);
     if (known !== undefined && startMs - known.latestMs < maxGapMs && !isOutdated) return known;
-    const times = { sinceMs: nowMs, retriedMs: NEVER, attemptMs: NEVER, latestMs: nowMs };
+    const times = { sinceMs: nowMs, refusedMs, retriedMs: NEVER, attemptMs: NEVER, latestMs: nowMs };
     const failures = { ...times, polls: new Streak(), hadNetwork: false, isConfirmed: false };
     this.#failures.set(address, failures);
     return failures;
@@ -335,8 +345,9 @@ export class OwnPolls {
 
   /** Polls other caches and groups now, to find out whether this monitor's network works. */
   #testNetwork(address: Address): void {
-    this.#probes.pollNeighbour(address);
-    this.#probes.pollElsewhere(address.cache);
+    const { refusedMs = NEVER } = this.#failures.get(address) ?? {};
+    this.#probes.pollNeighbour(address, refusedMs);
+    this.#probes.pollElsewhere(address.cache, refusedMs);
     this.#known.effects.push({ kind: 'ask' });
   }
 

@@ -74,6 +74,7 @@ export class Probes {
     const needsProof =
       network.hearsNoGroup &&
       [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
+    const lateMs = this.#lateCachegroups();
     let started = 0;
     for (const { key, family, members } of this.#targets) {
       const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
@@ -85,10 +86,24 @@ export class Probes {
       const dueMs = isQuick
         ? startedMs + pace.longer(config.intervalMs)
         : Math.max(startedMs, measures ? NEVER : answeredMs) + pace.longer(PROBE_INTERVAL_MS);
-      if (nowMs < dueMs || started >= pace.fewer(MAX_PROBES_PER_TICK)) continue;
+      const isDue = nowMs >= dueMs || startedMs < (lateMs.get(cachegroupOf(key)) ?? NEVER);
+      if (!isDue || started >= pace.fewer(MAX_PROBES_PER_TICK)) continue;
       if (this.#probePath(members, family, nowMs, measures)) started++;
     }
     if (network.isQuiet && this.#claimTest(ANY, NEVER, config.intervalMs)) this.#probeAny(null);
+  }
+
+  /**
+   * Returns the cachegroups of the groups that are late with a response, with the time of the request. If such a group
+   * has lost power, a probe fails while its reports are still awaited, and so saves the deputies one poll.
+   */
+  #lateCachegroups(): ReadonlyMap<CachegroupName, number> {
+    const { roster, config, nowMs } = this.#known;
+    const late = new Map<CachegroupName, number>();
+    for (const group of roster.unreached(nowMs))
+      for (const cachegroup of config.groups.get(group)?.cachegroups ?? [])
+        late.set(cachegroup, roster.group(group).awaitedMs ?? NEVER);
+    return late;
   }
 
   /** Probes the cachegroup of an address: once when it has fallen silent, and then once per interval. */
@@ -101,23 +116,23 @@ export class Probes {
   }
 
   /** Polls another cache of the same cachegroup. Its answer tells other monitors that only this cache fails. */
-  pollNeighbour({ cache, family, path }: Address): void {
+  pollNeighbour({ cache, family, path }: Address, fromMs = NEVER): void {
     const { caches, self } = this.#known;
     const { cachegroup } = cache;
     const withinMs = networkToleranceMs(cache.timeoutMs) / 2;
-    if (this.#claimTest(cachegroup, self.paths.get(path)?.answeredMs ?? NEVER, withinMs)) {
+    if (this.#claimTest(cachegroup, self.paths.get(path)?.answeredMs ?? NEVER, withinMs, fromMs)) {
       const mate = this.#nextLiving(caches.inCachegroup(cachegroup), family, cache);
       if (mate !== undefined) this.#probe(mate, family);
     }
   }
 
   /** Polls a cache of another cachegroup. Its response also shows other groups that not all caches are cut off. */
-  pollElsewhere({ cachegroup, timeoutMs }: ObservedCache): void {
+  pollElsewhere({ cachegroup, timeoutMs }: ObservedCache, fromMs = NEVER): void {
     const withinMs = networkToleranceMs(timeoutMs) / 2;
     const { network, uplink } = this.#known;
-    if (this.#claimTest(ANY, network.respondedMs, withinMs)) this.#probeAny(cachegroup);
+    if (this.#claimTest(ANY, network.respondedMs, withinMs, fromMs)) this.#probeAny(cachegroup);
     // There may be no group beyond the uplink, or it may just have died.
-    if (this.#claimTest(FAR, network.beyondMs, withinMs))
+    if (this.#claimTest(FAR, network.beyondMs, withinMs, fromMs))
       this.#probeLatest((one) => one !== cachegroup && uplink.isFar(one) === true);
   }
 
@@ -157,11 +172,16 @@ export class Probes {
     return pool[this.#turn++ % pool.length];
   }
 
-  /** Notes a test of the network. Returns false if a recent response or test makes it needless. */
-  #claimTest(scope: Scope, respondedMs: number, withinMs: number): boolean {
+  /**
+   * Notes a test of the network. Returns false if a recent response or test makes it needless.
+   *
+   * @param fromMs a response from before this time proves nothing
+   */
+  #claimTest(scope: Scope, respondedMs: number, withinMs: number, fromMs = NEVER): boolean {
     const { pace, nowMs } = this.#known;
     const pauseMs = pace.longer(withinMs);
-    if (nowMs - Math.max(respondedMs, this.#testedMs.get(scope) ?? NEVER) < pauseMs) return false;
+    const provenMs = respondedMs > fromMs ? respondedMs : NEVER;
+    if (nowMs - Math.max(provenMs, this.#testedMs.get(scope) ?? NEVER) < pauseMs) return false;
     this.#testedMs.set(scope, nowMs);
     return true;
   }

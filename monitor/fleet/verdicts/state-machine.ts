@@ -26,6 +26,8 @@ export class StateMachine {
   #isStarting = true;
   #tickedMs = NEVER;
   #slowTickedMs = NEVER;
+  /** True if second opinions have been started between the last tick and the next. */
+  #hasHurried = false;
 
   constructor(self: MonitorName) {
     const known = new Knowledge(self);
@@ -113,10 +115,21 @@ export class StateMachine {
         return;
       case 'reported':
       case 'observed':
-        return this.#news.merge(input);
+        return this.#merge(input);
       default:
         return input satisfies never;
     }
+  }
+
+  /** The first new doubt after a tick need not wait for the next one. More would multiply the work in an outage. */
+  #merge(news: Extract<Input, { kind: 'reported' | 'observed' }>): void {
+    const { caches, deputies, config } = this.known;
+    const doubts = caches.doubts.size;
+    this.#news.merge(news);
+    if (caches.doubts.size <= doubts || this.#hasHurried || !config.usesNetwork) return;
+    this.#hasHurried = true;
+    deputies.reset();
+    this.#opinions.tick(false);
   }
 
   /** Skips a poll that says nothing about its cache any more. */
@@ -156,6 +169,7 @@ export class StateMachine {
     const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
     if (stalledMs > TICK_MS && this.#tickedMs > NEVER) caches.extendWaits(this.#tickedMs, stalledMs);
     this.#tickedMs = nowMs;
+    this.#hasHurried = false;
     this.#updateSelf();
     deputies.reset();
     network.reset();
