@@ -1,9 +1,9 @@
 /** Draws faults that close the connections to caches. */
 import { integerBetween, type Random } from '../../sim/seeded-random.ts';
 import { pick } from './random-cdn.ts';
-import type { Step } from './random-sequence.ts';
 import { change, crash, reload } from './scenarios.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
+import type { Step } from './timeline.ts';
 
 /** @param outage the steps that block an uplink, and that open it again */
 export function crashes(

@@ -9,8 +9,9 @@ import type { Kind } from './random-cdn.ts';
 import { RandomEdit } from './random-edit.ts';
 import { RandomFaults } from './random-faults.ts';
 import { RandomOutage } from './random-outage.ts';
-import { RandomSequence, type Step } from './random-sequence.ts';
+import { RandomSequence } from './random-sequence.ts';
 import { Reference } from './reference.ts';
+import type { Step } from './timeline.ts';
 
 export interface RunResult {
   /** The first wrong verdict, with its timeline and the command that repeats it. Null if all were right. */

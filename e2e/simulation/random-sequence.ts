@@ -9,7 +9,7 @@ import { change, starve } from './scenarios.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
-import { plain, Timeline } from './timeline.ts';
+import { plain, type Step, Timeline } from './timeline.ts';
 import { type PathState, ROOM_MS } from './world.ts';
 
 /** The place of each group. The chart's default is one group, and further ones share its data centre. */
@@ -17,9 +17,6 @@ const LAYOUTS = ['a', 'a', 'aa', 'aaa', 'ab', 'abc', 'abc', 'abc', 'abcd', 'aab'
 
 /** `hidden` is down for monitors and caches, while the router still gets through. */
 type Uplink = 'down' | 'hidden' | 'down for outgoing connections' | 'blocked by its firewall';
-
-/** A change, and the time until the next. */
-export type Step = readonly [what: string, apply: () => void, thenMs?: number | undefined];
 
 function drawOptions(random: Random): CdnOptions {
   const perhaps = <Part>(share: number, part: Part): Part | null => (random() < share ? part : null);

@@ -9,6 +9,9 @@ const MAX_VERDICTS = 8;
 /** The status of a failed poll has its URL twice. */
 const POLL_URLS = /id \S+ url \S+ fetch error: (Get "\S+": )?/g;
 
+/** A change, and the time until the next. */
+export type Step = readonly [what: string, apply: () => void, thenMs?: number | undefined];
+
 /** The faults and verdicts of a run, for the message of a failed check. */
 export class Timeline {
   readonly #clock: SimulatedClock;

@@ -6,8 +6,8 @@ import { despiteOverload } from './overload.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { hasLostFamily, type Verdict } from './verdict.ts';
 
-/** A crashed cache may be back soon, so it gets this many more polls in the first interval. */
-export const RESTART_POLLS = 3;
+/** A crashed cache may be back soon, so it gets this many more polls in the first interval after its failure. */
+export const RESTART_POLLS = 4;
 
 /**
  * Returns true if the other IP family should be polled now: a dead cache stays up until both have failed (D152).

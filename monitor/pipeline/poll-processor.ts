@@ -276,16 +276,17 @@ export class PollProcessor {
     setTimeout(poll, retryDelayMs(state.monitored, this.#intervalsMs.health, durationMs)).unref();
   }
 
-  /** Polls a crashed cache a few more times in this interval, unless `health.fall` or `health.rise` does so already. */
+  /** Polls a crashed cache until it is back. It pauses while `health.fall` or `health.rise` sends polls. */
   #awaitRestart(state: CacheState, polls: number): void {
     const poll = (): void => {
       const { ipv4, ipv6 } = state.polls.failing;
-      if (ipv4 === null && ipv6 === null) return;
+      if (this.#isStopped || (ipv4 === null && ipv6 === null)) return;
       const family = ipv6 === null ? 'ipv4' : ipv4 === null ? 'ipv6' : undefined;
-      if (state.undecidedFamily === null) this.#pollers.health.pollSoon(state.monitored.name, family);
-      if (polls > 1) this.#awaitRestart(state, polls - 1);
+      const isDecided = state.undecidedFamily === null;
+      if (isDecided) this.#pollers.health.pollSoon(state.monitored.name, family);
+      if (polls > 1) this.#awaitRestart(state, isDecided ? polls - 1 : polls);
     };
-    setTimeout(poll, this.#intervalsMs.health / (RESTART_POLLS + 1)).unref();
+    setTimeout(poll, this.#intervalsMs.health / RESTART_POLLS).unref();
   }
 }
 

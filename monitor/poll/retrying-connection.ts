@@ -1,6 +1,6 @@
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { CacheConnection, type ConnectionOptions } from './cache-connection.ts';
-import { isNoResponse, isRefusal } from './fetch-failure.ts';
+import { type FetchFailure, isNoResponse, isRefusal } from './fetch-failure.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
 
 export interface RetryingConnectionOptions extends ConnectionOptions {
@@ -19,7 +19,7 @@ export interface RetryingConnectionOptions extends ConnectionOptions {
  * - A firewall that has forgotten a kept-alive connection drops its packets, while a new connection works. The
  *   first request stays open, so a slow cache loses nothing. This retry is sent only if the last response was fast.
  * - An error such as "no route" may be temporary. If `retriesErrors` returns true, it counts only when it happens
- *   twice. A refusal counts at once, because that is what a crashed cache sends.
+ *   twice. A refusal counts at once, except in a crash loop, where that would make the verdict flap.
  *
  * The first good answer wins, and the poll fails only when both requests have failed.
  */
@@ -58,17 +58,11 @@ export class RetryingConnection {
         if (outcome.kind === 'failure') {
           if (!isUnanswered) badResponse ??= outcome;
           if (pending > 0) return;
-          if (
-            isUnanswered &&
-            !isRefusal(outcome.failure) &&
-            this.#second === null &&
-            elapsedMs < halfMs &&
-            this.#options.retriesErrors()
-          ) {
+          this.#options.closes?.failed(this.#timers.now());
+          if (this.#second === null && elapsedMs < halfMs && this.#needsRetry(outcome.failure)) {
             this.#timer ??= this.#timers.set(retry, halfMs - elapsedMs);
             return;
           }
-          this.#options.closes?.failed(this.#timers.now());
         }
         this.#wasFast = !isUnanswered && (connection === this.#second || elapsedMs < halfMs);
         this.#wasUnanswered = isUnanswered;
@@ -104,6 +98,11 @@ export class RetryingConnection {
   close(): void {
     this.#keep(this.#connection);
     this.#connection.close();
+  }
+
+  #needsRetry(failure: FetchFailure): boolean {
+    const { closes, retriesErrors } = this.#options;
+    return isNoResponse(failure) && (!isRefusal(failure) || closes?.isCrashLoop === true) && retriesErrors();
   }
 
   /** Keeps the given connection, closes the other one, and cancels a pending retry. */

@@ -6,11 +6,11 @@ export class Moments {
   latestMs = NEVER;
 
   add(timeMs: number): void {
-    // Thousands of polls a second need no entry each. The earlier moment proves more.
-    const lastMs = this.#times.at(-1) ?? NEVER;
+    // Thousands of polls a second need no entry each, so a moment between two close ones is dropped.
+    const [beforeMs, lastMs] = [this.#times.at(-2) ?? NEVER, this.#times.at(-1) ?? NEVER];
     this.latestMs = Math.max(this.latestMs, timeMs);
-    if (timeMs >= lastMs && timeMs - lastMs < 50) return;
-    if (this.#times.push(timeMs) > 2000) this.#times = this.#times.slice(1000);
+    if (beforeMs <= lastMs && lastMs <= timeMs && timeMs - beforeMs < 50) this.#times.pop();
+    if (this.#times.push(timeMs) > 4000) this.#times = this.#times.slice(2000);
   }
 
   /** `latestMs` spares each failure of an outage the search. */

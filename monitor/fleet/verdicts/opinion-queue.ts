@@ -41,12 +41,12 @@ export class OpinionQueue {
     { config, nowMs }: Pick<Records, 'config' | 'nowMs'>,
     start: (address: Address) => void,
   ): boolean {
-    const [urgent, later]: [Address[], Address[]] = [[], []];
+    const [urgent, futile, repeated]: [Address[], Address[], Address[]] = [[], [], []];
     const startedMs = (address: Address): number => this.#startedMs.get(address) ?? NEVER;
     for (const { address, sinceMs, isRepeated, isFutile } of wanted) {
       if (this.#running.has(address)) continue;
-      if (startedMs(address) < sinceMs) (isFutile ? later : urgent).push(address);
-      else if (isRepeated && nowMs - startedMs(address) >= config.intervalMs) later.push(address);
+      if (startedMs(address) < sinceMs) (isFutile ? futile : urgent).push(address);
+      else if (isRepeated && nowMs - startedMs(address) >= config.intervalMs) repeated.push(address);
     }
     const startOnce = (address: Address): void => {
       if (this.#running.has(address)) return;
@@ -56,6 +56,7 @@ export class OpinionQueue {
     };
     const room = Math.max(0, maxRunning - this.#running.size);
     for (const address of interleaved(urgent, room)) startOnce(address);
+    const later = [...interleaved(futile, maxRunning), ...repeated];
     for (const address of later.sort((a, b) => startedMs(a) - startedMs(b))) {
       if (this.#running.size >= maxRunning / 2) break;
       startOnce(address);

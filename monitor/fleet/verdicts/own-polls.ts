@@ -1,16 +1,16 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import { isProtected } from '../../health/damping.ts';
-import { FAILED, PASSED } from '../../health/overload.ts';
-import { FROM_AFAR, Streak } from '../../health/streak.ts';
+import { FAILED } from '../../health/overload.ts';
 import { lacksResponse } from '../../pipeline/poll-review.ts';
 import type { Address } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import type { Finding, PollEnd, ScheduledPoll } from './messages.ts';
 import { isAnswer, type Observation } from './observation.ts';
 import type { OpinionQueue } from './opinion-queue.ts';
+import { type Failures, isUrgent, OwnFailures } from './own-failures.ts';
 import type { Probes } from './probes.ts';
-import { JITTER_MS, maxSilenceMs, NEVER, networkToleranceMs, refutingMs, roundMs } from './timing.ts';
+import { maxSilenceMs, NEVER, networkToleranceMs } from './timing.ts';
 
 /** A finished poll by this monitor, scheduled or as a deputy. */
 type OwnPoll = PollEnd & Finding & Pick<Observation, 'isScheduled'>;
@@ -22,38 +22,12 @@ export interface OwnObservation {
 
 type Draft = Omit<Observation, 'observer' | 'sequence' | 'changedMs'>;
 
-/** The polls of one address that have failed in a row. */
-interface Failures {
-  /** The time at which the first one was overdue. */
-  readonly sinceMs: number;
-  /** The end of the first one if it came without a wait. Earlier responses may be from before an outage. */
-  readonly refusedMs: number;
-  readonly polls: Streak;
-  /** The start of the latest retry. */
-  retriedMs: number;
-  /** The start of the last request of the latest failed poll. */
-  attemptMs: number;
-  /** The time of the latest retry or failure. */
-  latestMs: number;
-  /** True if the network worked shortly before that request. */
-  hadNetwork: boolean;
-  isConfirmed: boolean;
-}
-
-/** The first failures are confirmed as soon as possible, later ones only when the next poll fails. */
-const URGENT_FAILURES = 2;
-
-/**
- * Turns this monitor's polls into observations. A failure is confirmed if the monitor's network worked after the
- * cache fell silent, and a request that was sent no earlier failed too. So neither the start nor the end of an
- * outage confirms one. After an outage the network must also work in the second half of that request or later,
- * because it may have returned only for a moment.
- */
+/** Turns this monitor's polls into observations, and gets the proof that its failures need. */
 export class OwnPolls {
   readonly #known: Knowledge;
   readonly #probes: Probes;
   readonly #queue: OpinionQueue;
-  readonly #failures = new WeakMap<Address, Failures>();
+  readonly #failures: OwnFailures;
   /** The failures that wait for proof that the network works, with the end of the wait. */
   readonly #unconfirmed = new Map<Address, number>();
   /** The answers of caches that have had too few polls here. */
@@ -65,6 +39,7 @@ export class OwnPolls {
     this.#known = known;
     this.#probes = probes;
     this.#queue = queue;
+    this.#failures = new OwnFailures(known);
   }
 
   /** True while a new failure waits for proof that the network works. */
@@ -79,8 +54,8 @@ export class OwnPolls {
 
   /** Tests the network. That counts only if it is sent before the retry, so `markOverdue` dates that afterwards. */
   beforeRetry(address: Address): void {
-    const failures = this.#continueFailures(address, this.#known.nowMs - address.cache.timeoutMs / 2);
-    if (!failures.isConfirmed && failures.polls.failed < URGENT_FAILURES) this.#testNetwork(address);
+    const failures = this.#failures.continue(address, this.#known.nowMs - address.cache.timeoutMs / 2);
+    if (!failures.isConfirmed && isUrgent(failures, 1)) this.#testNetwork(address);
   }
 
   /** Marks the last answer as overdue. The deputies start their polls now. */
@@ -185,6 +160,12 @@ export class OwnPolls {
       if (nowMs > untilMs) this.#unconfirmed.delete(address);
       else this.#confirmLater(address, nowMs);
     }
+    for (const address of this.#unconfirmed.keys()) {
+      const failures = this.#failures.get(address);
+      if (failures === undefined || nowMs < failures.repeatMs) continue;
+      failures.repeatMs = Infinity;
+      this.#pollAgain(address);
+    }
     // Once the only other group has stopped asking, less proof is needed.
     const wasCutOff = this.#isCutOff;
     this.#isCutOff = network.suggestsCutOff(uplink.expected);
@@ -196,19 +177,16 @@ export class OwnPolls {
     const { cache, path } = address;
     // After a stall, `nowMs - durationMs` would date a request from an outage after its end.
     const startMs = endMs - durationMs;
-    const failures = this.#continueFailures(
-      address,
-      startMs,
-      durationMs < cache.timeoutMs / 2 ? endMs : NEVER,
-    );
+    const isRefused = durationMs < cache.timeoutMs / 2;
+    const failures = this.#failures.continue(address, startMs, isRefused ? endMs : NEVER);
     const wasConfirmed = failures.isConfirmed;
     failures.polls.add(FAILED);
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
     failures.latestMs = nowMs;
     if (!lacksResponse(response)) failures.isConfirmed = true;
     else if (this.#needsNewProof(address)) failures.isConfirmed = false;
-    const isUrgent = !this.#confirm(address, failures, nowMs) && failures.polls.failed <= URGENT_FAILURES;
-    const needsProof = isUrgent || (failures.hadNetwork && !failures.isConfirmed);
+    const needsPoll = !this.#failures.confirm(address, failures, nowMs) && isUrgent(failures);
+    const needsProof = needsPoll || (failures.hadNetwork && !failures.isConfirmed);
     if (needsProof) this.#unconfirmed.set(address, nowMs + cache.timeoutMs);
     else this.#unconfirmed.delete(address);
 
@@ -227,13 +205,15 @@ export class OwnPolls {
     const mayBeUp = ({ own }: Address): boolean =>
       own?.result !== 'unhealthy' || isProtected(cache.state.monitored);
     const other = cache.addresses.find(
-      (one) => cache.families.includes(one.family) && !this.#failures.has(one) && mayBeUp(one),
+      (one) => cache.families.includes(one.family) && this.#failures.get(one) === undefined && mayBeUp(one),
     );
     const unsure = cache.addresses.find((one) => this.#failures.get(one)?.isConfirmed === false);
     // The second opinions before a takeover may have left the other family out.
     const isFirst = failures.polls.failed === 1 || (isScheduled && address.own?.isScheduled === false);
     if (isFirst && other !== undefined) this.#pollAgain(other);
-    else if (isUrgent) this.#pollAgain(address);
+    // Refusals come at once, so without a pause no more proof would fit between them.
+    else if (needsPoll && !isFirst && isRefused) failures.repeatMs = nowMs + cache.timeoutMs / 2;
+    else if (needsPoll) this.#pollAgain(address);
     else if (failures.isConfirmed && !wasConfirmed && unsure !== undefined) this.#pollAgain(unsure);
     return failures;
   }
@@ -253,7 +233,7 @@ export class OwnPolls {
     const failures = this.#failures.get(address);
     if (own?.result !== 'failed' || failures?.isConfirmed !== false) return;
     const { hadNetwork } = failures;
-    if (this.#confirm(address, failures, nowMs)) {
+    if (this.#failures.confirm(address, failures, nowMs)) {
       this.#unconfirmed.delete(address);
       this.#observe(address, { ...own, isConfirmed: true });
     } else if (failures.hadNetwork && !hadNetwork) {
@@ -261,62 +241,6 @@ export class OwnPolls {
       this.#unconfirmed.set(address, nowMs + address.cache.timeoutMs);
       this.#testNetwork(address);
     }
-  }
-
-  #confirm(address: Address, failures: Failures, nowMs: number): boolean {
-    if (failures.isConfirmed) return true;
-    if (address.cache.state.monitored.isFar && !this.#hasFailedTwice(address, failures)) return false;
-    const { cachegroup, timeoutMs, addresses } = address.cache;
-    const { network, config, self } = this.#known;
-    // A later failure over the other IP family serves as the second request.
-    const both = addresses.map((one) => this.#failures.get(one)).filter((one) => one !== undefined);
-    const attemptMs = Math.max(
-      ...both.map((one) => (one.sinceMs >= failures.sinceMs ? one.attemptMs : NEVER)),
-    );
-    // If that family has just failed, the cache has been silent since then.
-    const recent = [failures, ...both.filter(({ polls }) => polls.failed <= URGENT_FAILURES)];
-    const sinceMs = Math.min(...recent.map((one) => one.sinceMs));
-    const refusedMs = Math.min(...recent.map((one) => one.refusedMs));
-    const silentMs = Math.min(sinceMs, self.paths.get(address.path)?.failingMs ?? sinceMs);
-    const from = (ms: number): number =>
-      Math.max(ms - networkToleranceMs(timeoutMs), refusedMs, attemptMs - timeoutMs - config.intervalMs);
-    const isUrgent = failures.polls.failed <= URGENT_FAILURES;
-    // The end of an outage is known only to within the jitter.
-    const untilMs = isUrgent ? attemptMs : attemptMs - JITTER_MS;
-    const halfwayMs = (attemptMs + failures.latestMs) / 2;
-    failures.hadNetwork = network.worked(cachegroup, {
-      fromMs: from(sinceMs),
-      untilMs,
-      silentMs: from(silentMs),
-    });
-    failures.isConfirmed =
-      failures.hadNetwork &&
-      (isUrgent || network.worked(cachegroup, { fromMs: halfwayMs, untilMs: nowMs, silentMs: halfwayMs }));
-    return failures.isConfirmed;
-  }
-
-  /** The first failure may be that of any cache of the cachegroup, if none has answered since. */
-  #hasFailedTwice({ path }: Address, { polls, sinceMs }: Failures): boolean {
-    const failingMs = this.#known.self.paths.get(path)?.failingMs ?? sinceMs;
-    return polls.isEnough(PASSED, FAILED, FROM_AFAR) || failingMs < sinceMs;
-  }
-
-  /** Continues the failures of an address, unless this monitor has not polled it for a while, or they are outdated. */
-  #continueFailures(address: Address, startMs: number, refusedMs = NEVER): Failures {
-    const { nowMs, config, pace } = this.#known;
-    const { cache, answeredMs, observations } = address;
-    const known = this.#failures.get(address);
-    const maxGapMs = pace.longer(roundMs(config, cache.addresses.length + 0.5));
-    // Answers to other monitors refute failures that began earlier. Once those answers end, new failures must count.
-    const isOutdated =
-      answeredMs > (known?.sinceMs ?? NEVER) &&
-      nowMs - answeredMs > refutingMs(config, cache.addresses.length, cache.timeoutMs) &&
-      !observations.some(isAnswer);
-    if (known !== undefined && startMs - known.latestMs < maxGapMs && !isOutdated) return known;
-    const times = { sinceMs: nowMs, refusedMs, retriedMs: NEVER, attemptMs: NEVER, latestMs: nowMs };
-    const failures = { ...times, polls: new Streak(), hadNetwork: false, isConfirmed: false };
-    this.#failures.set(address, failures);
-    return failures;
   }
 
   #observe(address: Address, poll: Draft): void {

@@ -39,6 +39,8 @@ export class Probes {
   readonly #known: Knowledge;
   /** The last probe of each path, and the number of failed ones in a row. */
   readonly #paths = new Map<string, { readonly startedMs: number; failures: number }>();
+  /** The duration of the fastest probe of each path. */
+  readonly #fastestMs = new Map<string, number>();
   /** The last test of the network, per cachegroup. */
   readonly #testedMs = new Map<Scope, number>();
   /** Each path goes through its caches in turn, so that one with a firewall cannot get all the probes. */
@@ -62,8 +64,8 @@ export class Probes {
       FAMILIES.map((family) => ({ key: pathKey(family, cachegroup), family, members })),
     );
     const paths = { has: (key: string) => byCachegroup.has(cachegroupOf(key)) };
-    keepOnly(this.#paths, paths);
-    keepOnly(this.#nextIndexes, paths);
+    for (const map of [this.#paths, this.#fastestMs, this.#nextIndexes])
+      keepOnly<string, unknown>(map, paths);
     this.#testedMs.clear();
   }
 
@@ -145,11 +147,13 @@ export class Probes {
     if (isUsable) this.#answered = cache;
     const probed = this.#paths.get(key);
     if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;
-    const { answeredMs = NEVER, failingMs = null, probeMs: lastMs = 0 } = self.paths.get(key) ?? {};
-    // The probe that ends an outage may have waited for the network.
-    const probeMs = wasFailing && lastMs > 0 ? Math.min(lastMs, poll.durationMs) : poll.durationMs;
-    if (isUsable) paths.mergePath(self, key, { answeredMs: poll.endMs, probeMs });
-    else if (failingMs === null && answeredMs < sentMs) paths.mergePath(self, key, { failingMs: poll.endMs });
+    const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
+    if (isUsable) this.#fastestMs.set(key, Math.min(this.#fastestMs.get(key) ?? Infinity, poll.durationMs));
+    // The probes at both ends of an outage may have waited for the network.
+    const probeMs = isUsable && !wasFailing ? poll.durationMs : (this.#fastestMs.get(key) ?? 0);
+    paths.mergePath(self, key, { answeredMs: isUsable ? poll.endMs : answeredMs, probeMs });
+    if (!isUsable && failingMs === null && answeredMs < sentMs)
+      paths.mergePath(self, key, { failingMs: poll.endMs });
   }
 
   /** Returns false if the cachegroup has no cache to probe. */

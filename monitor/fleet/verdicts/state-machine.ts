@@ -26,8 +26,8 @@ export class StateMachine {
   #isStarting = true;
   #tickedMs = NEVER;
   #slowTickedMs = NEVER;
-  /** True if second opinions have been started between the last tick and the next. */
-  #hasHurried = false;
+  /** Until this time, a new doubt starts its second opinions without waiting for the next tick. */
+  #hurriesUntilMs = NEVER;
 
   constructor(self: MonitorName) {
     const known = new Knowledge(self);
@@ -121,13 +121,13 @@ export class StateMachine {
     }
   }
 
-  /** The first new doubt after a tick need not wait for the next one. More would multiply the work in an outage. */
+  /** It starts second opinions at most once between two ticks, so that an outage does not multiply the work. */
   #merge(news: Extract<Input, { kind: 'reported' | 'observed' }>): void {
-    const { caches, deputies, config } = this.known;
+    const { caches, deputies, nowMs } = this.known;
     const doubts = caches.doubts.size;
     this.#news.merge(news);
-    if (caches.doubts.size <= doubts || this.#hasHurried || !config.usesNetwork) return;
-    this.#hasHurried = true;
+    if (caches.doubts.size <= doubts || nowMs >= this.#hurriesUntilMs) return;
+    this.#hurriesUntilMs = NEVER;
     deputies.reset();
     this.#opinions.tick(false);
   }
@@ -169,7 +169,7 @@ export class StateMachine {
     const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
     if (stalledMs > TICK_MS && this.#tickedMs > NEVER) caches.extendWaits(this.#tickedMs, stalledMs);
     this.#tickedMs = nowMs;
-    this.#hasHurried = false;
+    this.#hurriesUntilMs = config.usesNetwork ? nowMs + TICK_MS : NEVER;
     this.#updateSelf();
     deputies.reset();
     network.reset();

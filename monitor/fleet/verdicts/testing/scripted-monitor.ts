@@ -152,7 +152,7 @@ export class ScriptedMonitor {
     );
   }
 
-  /** A request without a response is sent again after half the timeout. Only scheduled polls keep their connections. */
+  /** A request is sent again after half the timeout, unless it got a response or a refusal. Only scheduled polls keep their connections. */
   #send(
     wanted: Pick<Request, 'cache' | 'family' | 'kind'>,
     onRetry: (() => void) | undefined,
@@ -169,7 +169,7 @@ export class ScriptedMonitor {
       script.requests.push(request);
       const reply = script.replyTo(request);
       const { response, outcome, delayMs = 1 } = typeof reply === 'string' ? REPLIES[reply] : reply;
-      if (lacksResponse(response) && retry !== undefined) {
+      if (lacksResponse(response) && response !== 'refused' && retry !== undefined) {
         script.after(timeoutMs / 2, () => {
           retry();
           attempt(undefined);
