@@ -6,9 +6,6 @@ import { despiteOverload } from './overload.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { hasLostFamily, type Verdict } from './verdict.ts';
 
-/** A crashed cache may be back soon, so it gets this many more polls in the first interval after its failure. */
-export const RESTART_POLLS = 4;
-
 /**
  * Returns true if the other IP family should be polled now: a dead cache stays up until both have failed (D152).
  * With protection, this includes a cache that is kept available, is ejected, or asks not to be used.

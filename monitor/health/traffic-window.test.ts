@@ -28,3 +28,14 @@ it('a skipped step does not raise the rate beyond the allowed error', () => {
     }
   }
 });
+
+it('a burst between a regular poll and an extra one does not become the rate', () => {
+  const live = (nowMs: number, sent: number): Reading => ({
+    ...{ bytesOut: [BigInt(1e9 + sent)], requestedMs: nowMs, arrivedMs: nowMs },
+    ...{ stampMs: null, isLive: true, missedPolls: 0 },
+  });
+  const window = new TrafficWindow(['eth0'], live(0, 0), AVERAGING);
+  window.add(live(3000, 3000), AVERAGING);
+  window.add({ ...live(3100, 4650), isExtra: true }, AVERAGING);
+  assert.equal(window.bytesPerSecond, 1500);
+});

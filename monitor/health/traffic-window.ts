@@ -115,15 +115,12 @@ export class TrafficWindow {
     this.#restart();
   }
 
-  /**
-   * Adds a reading. Repeated counters keep the rates, because the cache has only not refreshed them (D31).
-   * If the step from the previous reading is impossible, its time and bytes are skipped (D30).
-   */
+  /** Adds a reading. Counters that are not refreshed yet keep the rates (D31). An impossible step is skipped (D30). */
   add(reading: Reading, averaging: Averaging): void {
-    const { bytesOut, requestedMs, arrivedMs, stampMs, missedPolls } = reading;
+    const { bytesOut, requestedMs, arrivedMs, stampMs, missedPolls, isExtra } = reading;
     const before = this.#bytesOut;
     const hasChanged = anyCounter(bytesOut, before, (now, last) => now !== 0n && now !== last);
-    this.#polls += (reading.isExtra ? 0 : 1) + missedPolls;
+    this.#polls += (isExtra ? 0 : 1) + missedPolls;
     this.#averaging = averaging;
     this.isInterrupted = false;
     const hasCounters = anyCounter(bytesOut, before, (now) => now !== 0n);

@@ -69,6 +69,7 @@ describe('the result of a finished poll', () => {
       serviceTimeMs: undefined,
       certificateEndMs: undefined,
       handshakeMs: undefined,
+      followsClose: undefined,
       isTooLarge: undefined,
     });
   });

@@ -6,7 +6,7 @@ import { monotonicNow } from '../../common/time.ts';
 import { finish, type Work } from '../../common/work.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import { needsOtherFamily, RESTART_POLLS, retryDelayMs } from '../health/early-polls.ts';
+import { needsOtherFamily, retryDelayMs } from '../health/early-polls.ts';
 import { isLastSentPollRecent } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { type ParsedPoll, type PollerName, wholeMs } from '../health/parsed-poll.ts';
@@ -24,6 +24,7 @@ import { CostlyCaches } from './costly-caches.ts';
 import { FirstFailures } from './first-failures.ts';
 import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
 import type { PollReview } from './poll-review.ts';
+import { RestartPolls } from './restart-polls.ts';
 import { StatRecorder } from './stat-recorder.ts';
 import { ThresholdWarnings } from './threshold-warnings.ts';
 
@@ -74,6 +75,7 @@ export class PollProcessor {
   readonly #stats: StatRecorder;
   readonly #thresholds: ThresholdWarnings;
   readonly #firstFailures: FirstFailures;
+  readonly #restarts: RestartPolls;
   readonly #pollers: Readonly<Record<PollerName, CachePoller>>;
   #intervalsMs: Readonly<Record<PollerName, number>> = { health: 0, stat: 0 };
   #size = 0;
@@ -85,6 +87,7 @@ export class PollProcessor {
     this.#stats = new StatRecorder({ ...options, costly: this.costly });
     this.#thresholds = new ThresholdWarnings(options.onWarning);
     this.#firstFailures = new FirstFailures(options.onWarning);
+    this.#restarts = new RestartPolls(options.states, (cache, family) => this.pollSoon(cache, family));
     this.#pollers = { health: this.#newPoller('health'), stat: this.#newPoller('stat') };
   }
 
@@ -120,7 +123,7 @@ export class PollProcessor {
   }
 
   /** Sends a health poll before its regular time. */
-  pollSoon(cache: CacheName, family: Family): void {
+  pollSoon(cache: CacheName, family?: Family): void {
     this.#pollers.health.pollSoon(cache, family);
   }
 
@@ -241,6 +244,7 @@ export class PollProcessor {
     const { states, review, notifyPeers } = this.#options;
     const { cache, outcome, endMs, durationMs } = poll;
     const before = state.firstHand ?? state.verdict;
+    if (poll.poller === 'health') this.#restarts.review(state, result, this.#intervalsMs.health);
     if (states.record(poll)) notifyPeers();
     review?.polled(poll, responseOf(result));
     this.#thresholds.review(states.polledLocally, result.monotonicMs);
@@ -254,7 +258,6 @@ export class PollProcessor {
     const { verdict } = state;
     const { health } = state.polls;
     if (needsOtherFamily(poll, before, state)) this.#pollers.health.pollSoon(cache);
-    if (outcome.kind === 'error' && poll.followsClose) this.#awaitRestart(state, RESTART_POLLS);
     // Once a failure counts, a skipped poll would only delay the cache's return.
     if (outcome.kind === 'error' && state.undecidedFamily === null)
       this.#pollers.health.keepRegularPoll(cache);
@@ -274,19 +277,6 @@ export class PollProcessor {
       if (state.undecidedFamily !== null) this.pollSoon(state.monitored.name, state.undecidedFamily);
     };
     setTimeout(poll, retryDelayMs(state.monitored, this.#intervalsMs.health, durationMs)).unref();
-  }
-
-  /** Polls a crashed cache until it is back. It pauses while `health.fall` or `health.rise` sends polls. */
-  #awaitRestart(state: CacheState, polls: number): void {
-    const poll = (): void => {
-      const { ipv4, ipv6 } = state.polls.failing;
-      if (this.#isStopped || (ipv4 === null && ipv6 === null)) return;
-      const family = ipv6 === null ? 'ipv4' : ipv4 === null ? 'ipv6' : undefined;
-      const isDecided = state.undecidedFamily === null;
-      if (isDecided) this.#pollers.health.pollSoon(state.monitored.name, family);
-      if (polls > 1) this.#awaitRestart(state, isDecided ? polls - 1 : polls);
-    };
-    setTimeout(poll, this.#intervalsMs.health / RESTART_POLLS).unref();
   }
 }
 

@@ -5,6 +5,7 @@ import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { answered, failed, fetchOver, head, optionsFor } from '../testing/fetching.ts';
 import { freePort, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
+import { CloseHints } from './close-hints.ts';
 import { Exchange } from './exchange.ts';
 import { attemptStartMs } from './fetch-outcome.ts';
 import { RetryingConnection } from './retrying-connection.ts';
@@ -12,10 +13,10 @@ import { RetryingConnection } from './retrying-connection.ts';
 const TIMEOUT_MS = 2000;
 
 /** Creates a connection with manual timers. It is closed after the test. */
-function connectionTo(t: TestContext, port: number, retriesErrors = false) {
+function connectionTo(t: TestContext, port: number, retriesErrors = false, closes?: CloseHints) {
   const timers = new ManualTimers();
   const options = optionsFor(`http://127.0.0.1:${port}/`, { timeoutMs: TIMEOUT_MS, timers });
-  const connection = new RetryingConnection({ ...options, retriesErrors: () => retriesErrors });
+  const connection = new RetryingConnection({ ...options, closes, retriesErrors: () => retriesErrors });
   t.after(() => connection.close());
   return { connection, timers };
 }
@@ -154,26 +155,42 @@ describe('a poll whose response headers have arrived', () => {
   });
 });
 
-describe('a refusal', { concurrency: true }, () => {
+describe('a request without a response', { concurrency: true }, () => {
   const closesOnRequest = (socket: Socket): void => onRequest(socket, () => socket.end());
+  const speaksNoHttp = (socket: Socket): void => onRequest(socket, () => socket.end('SSH-2.0\r\n\r\n'));
 
   it('fails the poll immediately if retries are off', async (t) => {
-    const server = await tcpServer(t, closesOnRequest);
-    assert.equal(failed(await fetchOver(connectionTo(t, server.port).connection)).class, 'reset');
+    const server = await tcpServer(t, speaksNoHttp);
+    assert.equal(failed(await fetchOver(connectionTo(t, server.port).connection)).class, 'protocol');
     assert.equal(server.connections(), 1);
   });
 
-  it('fails the poll if the retry after half the timeout is refused too', async (t) => {
-    const { connection, timers } = connectionTo(t, await freePort(), true);
+  it('fails the poll immediately if it is refused or reset', async (t) => {
+    assert.equal(
+      failed(await fetchOver(connectionTo(t, await freePort(), true).connection)).class,
+      'refused',
+    );
+    const server = await tcpServer(t, closesOnRequest);
+    assert.equal(failed(await fetchOver(connectionTo(t, server.port, true).connection)).class, 'reset');
+    assert.equal(server.connections(), 1);
+  });
+
+  it('fails the poll if the retry after half the timeout fails too', async (t) => {
+    const server = await tcpServer(t, speaksNoHttp);
+    const { connection, timers } = connectionTo(t, server.port, true);
     const outcome = fetchOver(connection);
     await until('the retry is scheduled', () => timers.nextMs === TIMEOUT_MS / 2);
     timers.pass(TIMEOUT_MS / 2);
-    assert.equal(failed(await outcome).class, 'refused');
+    assert.equal(failed(await outcome).class, 'protocol');
+    assert.equal(server.connections(), 2);
   });
 
-  it('does not fail the poll if the retry succeeds', async (t) => {
+  it('does not fail the poll if it is refused in a crash loop, and the retry succeeds', async (t) => {
     const port = await freePort();
-    const { connection, timers } = connectionTo(t, port, true);
+    const closes = new CloseHints({ intervalMs: 3000, roundMs: 3000, onHint: assert.fail }, 0);
+    closes.failed(0);
+    closes.closed(0, 0);
+    const { connection, timers } = connectionTo(t, port, true, closes);
     const outcome = fetchOver(connection);
     await until('the retry is scheduled', () => timers.nextMs === TIMEOUT_MS / 2);
     await tcpServer(t, (socket) => onRequest(socket, () => answer(socket)), port);
@@ -191,7 +208,7 @@ describe('a refusal', { concurrency: true }, () => {
   });
 
   it('is not retried after the connection was closed', async (t) => {
-    const server = await tcpServer(t, closesOnRequest);
+    const server = await tcpServer(t, speaksNoHttp);
     const { connection, timers } = connectionTo(t, server.port, true);
     let outcomes = 0;
     connection.fetch(() => outcomes++);

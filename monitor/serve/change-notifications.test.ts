@@ -48,14 +48,14 @@ describe('verdict notifications', { concurrency: true }, () => {
     assert.equal(others[0]?.seen, 2);
   });
 
-  it('are sent at most four times a second, and once more when CrStates has every change', async (t) => {
+  it('are sent at most four times a second after the first three, and once more when CrStates has every change', async (t) => {
     const { notifications, server } = await served(t);
     const other = listener(t, server);
     await until('it listens', () => other.seen === 1);
     const startMs = performance.now();
-    await until('it is notified three times', () => {
+    await until('it is notified five times', () => {
       notifications.publish();
-      return other.seen > 3;
+      return other.seen > 5;
     });
     const tookMs = performance.now() - startMs;
     assert.ok(tookMs >= 2 * SPACING_MS - 5, `${tookMs} ms`);

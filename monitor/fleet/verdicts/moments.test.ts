@@ -34,3 +34,11 @@ it('the failures of an outage do not each search all the answers from before it'
   assert.equal(answersAt(every(100, 1000)).hasAny(outageMs, 300_000), false);
   assert.ok(comparisons < 10, `${comparisons} comparisons`);
 });
+
+it('an answer just after a refusal counts, even if another one came just before it', () =>
+  assert.equal(answersAt([1000, 1020, 1500]).hasAny(1010, 1040), true));
+
+it('a slow answer takes the place of no other', () => {
+  assert.equal(answersAt([1000, 1020, 900]).hasAny(1010, 1040), true);
+  assert.equal(answersAt([1000, 900, 1020]).hasAny(800, 950), true);
+});

@@ -74,3 +74,8 @@ describe('a deputy', () => {
     assert.deepEqual(run(want(['a1-0', 'a1-1', 'a1-2', 'b1-0']), 0), ['a1-0', 'b1-0']);
   });
 });
+
+it('polls that will probably fail go to each cachegroup in turn', () => {
+  const { want, run } = deputy(4);
+  assert.deepEqual(run(want(['a1-0', 'a1-1', 'a1-2', 'b1-0'], { isFutile: true }), 0), ['a1-0', 'b1-0']);
+});

@@ -246,3 +246,34 @@ describe('a cache that only a deputy reaches', () => {
     assert.equal(untilDown(12_000), Infinity);
   });
 });
+
+describe('a refusal', () => {
+  /** The neighbour answers just before the first poll of a1-0 is refused. Returns the times of its polls. */
+  function refuse(replyTo: ScriptedFleet['replyTo'], ms: number) {
+    const { fleet, monitor } = alone();
+    monitor.poll('a1-1');
+    const { nowMs } = fleet.pass(10);
+    fleet.replyTo = replyTo;
+    monitor.poll(cache);
+    let polled = 0;
+    while (fleet.pass(1).nowMs < nowMs + ms) {
+      const wanted = monitor.effects('poll-soon', nowMs).length;
+      if (wanted > polled) monitor.poll(cache);
+      polled = wanted;
+    }
+    const polls = fleet.requests.filter((one) => one.kind === 'scheduled' && one.sentMs >= nowMs);
+    return { down: monitor.down, seconds: polls.map(({ sentMs }) => Math.floor((sentMs - nowMs) / 1000)) };
+  }
+
+  it('counts as soon as it is repeated after the answer of another cache', () =>
+    assert.deepEqual(
+      refuse((request) => (request.cache === cache ? 'refusing' : 'healthy'), 20),
+      { down: [cache], seconds: [0, 0] },
+    ));
+
+  it('does not count if only earlier polls were answered, and is then repeated for a few seconds', () =>
+    assert.deepEqual(
+      refuse(() => 'refusing', 6000),
+      { down: [], seconds: [0, 0, 1, 2, 3] },
+    ));
+});

@@ -232,3 +232,30 @@ describe('when all polled caches are dead', () => {
     );
   });
 });
+
+describe('the cachegroups of a group that is late with a response', () => {
+  it('get one probe each, and those of other groups none', () => {
+    const fleet = ScriptedFleet.settled({ groups: groupsWith({ a1: 2, a2: 1 }) });
+    fleet.canConnect = (from, to) => from.group !== 'b' || to.group !== 'a';
+    assert.deepEqual(cachegroupsOf(probesIn(fleet, 4 * INTERVAL_MS, 'b-0')), ['a1', 'a2']);
+  });
+
+  it('go down with the first second opinion if their probe has failed', () => {
+    const fleet = ScriptedFleet.settled();
+    Object.assign(fleet.monitor('a-0').does, { tick: false, poll: false, ask: false, answer: false });
+    fleet.replyTo = silentIf(({ cachegroup }) => cachegroup === 'a1');
+    fleet.until(() => fleet.monitor('b-0').down.length === 3);
+    const opinions = fleet.requests.filter((one) => one.kind === 'opinion' && one.monitor === 'b-0');
+    const firstMs = opinions[0]?.sentMs ?? assert.fail();
+    assert.ok(fleet.nowMs - firstMs < 3000, `${fleet.nowMs - firstMs} ms`);
+  });
+});
+
+it('a slow probe from just before an outage does not prolong the waits after it', () => {
+  const fleet = ScriptedFleet.settled();
+  const { probeMs } = pathOf(fleet);
+  fleet.replyTo = ({ group }) => (group === 'b' ? { ...REPLIES.healthy, delayMs: 900 } : 'healthy');
+  assert.equal(pathOf(fleet.pass(PROBE_INTERVAL_MS)).probeMs, probeMs + 899);
+  fleet.replyTo = silentIf(({ group, cachegroup }) => group === 'b' && cachegroup === 'a1');
+  assert.equal(pathOf(fleet.pass(PROBE_INTERVAL_MS)).probeMs, probeMs);
+});

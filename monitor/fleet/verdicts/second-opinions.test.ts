@@ -294,3 +294,26 @@ describe('a deputy says that its polls may be late', () => {
     assert.equal(fleet.monitor('b-0').verdicts.known.self.busyMs, sentMs);
   });
 });
+
+it('the first doubt between two ticks starts its second opinions at once, and later ones wait for the tick', () => {
+  const fleet = ScriptedFleet.settled({ groups });
+  const [owner, deputy] = [fleet.monitor('a-0'), fleet.monitor('b-0')];
+  fleet.roundTripMs = () => 2;
+  owner.does.poll = deputy.does.tick = deputy.does.ask = false;
+  fleet.replyTo = ({ cachegroup }) => (cachegroup === 'a1' ? 'erroring' : 'healthy');
+  const tick = (): void => deputy.verdicts.run({ kind: 'tick', newsDelayMs: 0 });
+  const opinionsAfterReport = (): number => {
+    fleet.fetchReport(deputy, owner);
+    fleet.pass(10);
+    return deputy.effects('send-opinion').length;
+  };
+  tick();
+  assert.equal(opinionsAfterReport(), 0);
+  for (const name of ['a1-0', 'a1-1']) {
+    owner.poll(name);
+    fleet.pass(10);
+    assert.equal(opinionsAfterReport(), 1);
+  }
+  tick();
+  assert.equal(deputy.effects('send-opinion').length, 2);
+});

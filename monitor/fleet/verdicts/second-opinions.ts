@@ -145,7 +145,10 @@ export class SecondOpinions {
     const [from, to] = [levelOver(verdict, address.family, monitored), levelOf(cause)];
     const streak = getOrCreate(this.#streaks, address, () => new Streak());
     const isEnough = streak.counts(from, to, monitored.protection);
-    return isEnough || cause.kind === 'not-available' || (to < from && !isAnswering(address));
+    const isFromEarlierDoubt =
+      address.needsDeputies && (address.own?.atMs ?? NEVER) < address.deputiesSinceMs;
+    const keepsCacheUp = isAnswering(address) && !isFromEarlierDoubt;
+    return isEnough || cause.kind === 'not-available' || (to < from && !keepsCacheUp);
   }
 }
 
