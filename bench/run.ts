@@ -1,9 +1,10 @@
-// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites scale-out cdn-size values operator memory ui cluster] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll formats stats serve latency assign blocks sizing soak detect lost overload share sites scale-out cdn-size values operator memory ui cluster] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
 import { buildMonitor } from './built-monitor.ts';
 import { printCdnSizes } from './cdn-size.ts';
 import { measureCluster } from './cluster.ts';
+import { printDetection } from './detect.ts';
 import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
 import { measureOperatorMemory } from './operator-memory.ts';
@@ -199,6 +200,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['blocks', () => forEachSize([500, 5000, 20_000], blocks)],
   ['sizing', sizing],
   ['soak', () => forEachSize([1000], (scenario) => measureSoak(scenario, 30), 'yes')],
+  ['detect', printDetection],
   ['lost', lostCaches],
   ['overload', overload],
   ['share', sharedGroup],
@@ -218,6 +220,7 @@ const onRequest = [
   'blocks',
   'sizing',
   'soak',
+  'detect',
   'lost',
   'overload',
   'share',

@@ -8,6 +8,7 @@ import { moduleFile } from '../../common/program-info.ts';
 import { sleep } from '../../common/testing/waiting.ts';
 import { whyHostUnfit } from '../cluster/requirements.ts';
 import { sites } from './layout.ts';
+import { NETWORK_PROGRAMS, OWN_NAMESPACES } from './network.ts';
 import type { Result } from './run-scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { seconds } from './stage.ts';
@@ -16,18 +17,6 @@ import { seconds } from './stage.ts';
 const SIDE_BY_SIDE = 5;
 const START_INTERVAL_MS = 10_000;
 const SCENARIO_TIMEOUT_MS = 240_000;
-
-/** The Debian package of each required program. */
-const programs = {
-  ip: 'iproute2',
-  nft: 'nftables',
-  ping: 'iputils-ping',
-  sysctl: 'procps',
-  unshare: 'util-linux',
-  wirefilter: 'vde-wirefilter',
-  vde_plug: 'vdeplug',
-  dpipe: 'vdeplug',
-};
 
 function whyNotRunnable(names: readonly string[]): string | null {
   const known = ['link', ...Object.keys(scenarios)];
@@ -39,16 +28,15 @@ function whyNotRunnable(names: readonly string[]): string | null {
   for (const file of ['monitor/main.ts', 'node_modules'])
     if (OTHER_CHECKOUT && !fs.existsSync(path.join(OTHER_CHECKOUT, file)))
       return `OTHER_CHECKOUT has no ${file}; it must be a checkout in which npm ci has run`;
-  return whyHostUnfit(programs, 'network namespaces');
+  return whyHostUnfit(NETWORK_PROGRAMS, 'network namespaces');
 }
 
 const running = new Set<ChildProcess>();
 
 /** Runs a scenario in new namespaces, which end with this process even after SIGKILL. Prints the result. */
 async function runIsolated(name: string, folder: string): Promise<Result> {
-  const namespaces = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
   const program = ['--import', moduleFile('sim/end-with-parent'), moduleFile('e2e/continents/run-scenario')];
-  const child = spawn('unshare', [...namespaces, process.execPath, ...program, name, folder], {
+  const child = spawn('unshare', [...OWN_NAMESPACES, process.execPath, ...program, name, folder], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     // Linux shares the CPU between sessions, so a scenario that starts cannot starve the others.
     detached: true,

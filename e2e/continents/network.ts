@@ -37,8 +37,34 @@ const FIREWALL = `table ip faults {
   chain leaving { type filter hook output priority 0; jump blocked; }
 }`;
 
+/** The hosts of all sites, and the links between them. */
+interface NetworkPlan {
+  readonly monitors: readonly Host[];
+  readonly caches: readonly Host[];
+  readonly roundTripMs: number;
+  /** In each direction. */
+  readonly lossPercent: number;
+}
+
+const CONTINENTS: NetworkPlan = { monitors, caches, roundTripMs: ROUND_TRIP_MS, lossPercent: LOSS_PERCENT };
+
+/** The options of `unshare` for the process that calls `createNetwork`. */
+export const OWN_NAMESPACES = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'] as const;
+
+/** The Debian package of each required program. */
+export const NETWORK_PROGRAMS = {
+  ip: 'iproute2',
+  nft: 'nftables',
+  ping: 'iputils-ping',
+  sysctl: 'procps',
+  unshare: 'util-linux',
+  wirefilter: 'vde-wirefilter',
+  vde_plug: 'vdeplug',
+  dpipe: 'vdeplug',
+};
+
 /** Builds the network. It needs no cleanup, because it ends with this process's namespaces. */
-export async function createNetwork(): Promise<void> {
+export async function createNetwork(plan = CONTINENTS): Promise<void> {
   if (process.pid !== 1) throw new Error('not in namespaces of its own; use npm run e2e:continents');
   // Keeps the names of the sites' namespaces private.
   fs.mkdirSync('/run/netns', { recursive: true });
@@ -50,23 +76,23 @@ export async function createNetwork(): Promise<void> {
   for (const site of sites) {
     await ip(`netns add ${site}`);
     await ip(`netns exec ${site} sysctl ${NO_PATH_FILTER}`);
-    await addLan(site);
-    await addWan(site);
+    await addLan(site, plan);
+    await addWan(site, plan);
   }
 }
 
-async function addLan(site: Site): Promise<void> {
+async function addLan(site: Site, plan: NetworkPlan): Promise<void> {
   const gateway = addressIn(site, 1);
   await ip(`link add lan-${site} up type veth peer name lan netns ${site}`);
   await ip(`address add ${gateway}/24 dev lan-${site}`);
-  for (const { address } of at(site, caches)) await ip(`address add ${address}/24 dev lan-${site}`);
-  for (const { address } of at(site, monitors)) await ip(`-n ${site} address add ${address}/24 dev lan`);
+  for (const { address } of at(site, plan.caches)) await ip(`address add ${address}/24 dev lan-${site}`);
+  for (const { address } of at(site, plan.monitors)) await ip(`-n ${site} address add ${address}/24 dev lan`);
   for (const link of ['lo', 'lan']) await ip(`-n ${site} link set ${link} up`);
   await ip(`-n ${site} route add ${TRAFFIC_OPS_ADDRESS} via ${gateway}`);
 }
 
-async function addWan(site: Site): Promise<void> {
-  const filter = `wirefilter -d ${ROUND_TRIP_MS / 2} -l ${LOSS_PERCENT}`;
+async function addWan(site: Site, { roundTripMs, lossPercent }: NetworkPlan): Promise<void> {
+  const filter = `wirefilter -d ${roundTripMs / 2} -l ${lossPercent}`;
   const wire = `dpipe vde_plug tap://wan = ${filter} = vde_plug tap://wan-${site}`;
   // At normal priority, busy monitors would add to the delay.
   spawn('nice', ['-n', '-10', ...wire.split(' ')], { stdio: 'ignore' });
