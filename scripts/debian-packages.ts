@@ -36,7 +36,10 @@ export const debianPackages: readonly DebianPackage[] = [
   { name: 'iputils-ping', neededBy: 'e2e/continents: measures the links' },
   { name: 'procps', neededBy: 'e2e/continents: sysctl' },
   { name: 'pngquant', neededBy: 'npm run screenshots: small pictures' },
-  { name: 'nginx-light', neededBy: 'e2e/other-caches, bench: a real cache, and cheap simulated ones' },
+  {
+    name: 'nginx-light',
+    neededBy: 'e2e/other-caches, e2e/trafficserver, bench: a real cache, and cheap simulated ones',
+  },
   { name: 'varnish', neededBy: 'e2e/other-caches: a real cache' },
   { name: 'prometheus-node-exporter', neededBy: 'e2e/other-caches: load and interfaces of a real machine' },
   { name: 'pdns-server', neededBy: 'e2e/other-caches: DNS answers that follow the verdicts' },

@@ -1,10 +1,13 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { run } from '../cluster/host-command.ts';
 
 const program = '/usr/bin/traffic_server';
+const manager = '/usr/bin/traffic_manager';
 const modules = '/usr/lib/trafficserver/modules';
 const defaultConfig = '/etc/trafficserver';
 const plugins = ['system_stats.so', 'stats_over_http.so', 'remap_stats.so'] as const;
@@ -21,22 +24,28 @@ export function missingParts(): string | null {
   return `needs Debian's trafficserver and trafficserver-experimental-plugins; missing: ${missing.join(', ')}`;
 }
 
+interface TrafficServerOptions {
+  /** Runs it under `traffic_manager`, as Debian's service does. `reload` needs that. */
+  readonly isManaged?: boolean;
+  readonly keepAliveSeconds?: number;
+}
+
 /** A real Apache Traffic Server on loopback, with its own run root; it never outlives this process. */
 export class TrafficServer {
   readonly port: number;
   readonly #root: string;
-  readonly #killOnExit = (): void => {
-    this.#child?.kill('SIGKILL');
-  };
+  readonly #isManaged: boolean;
+  readonly #killOnExit = (): void => this.#killAll();
   #child: ChildProcess | null = null;
 
   /** `port` has to be free; requests for the hosts in `remapped` go to an origin that does not answer. */
-  constructor(port: number, remapped: readonly string[]) {
+  constructor(port: number, remapped: readonly string[], options: TrafficServerOptions = {}) {
     this.port = port;
+    this.#isManaged = options.isManaged ?? false;
     this.#root = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'tm-trafficserver-')));
     for (const name of ['run', 'log', 'cache']) fs.mkdirSync(path.join(this.#root, name));
     fs.cpSync(defaultConfig, path.join(this.#root, 'etc'), { recursive: true });
-    this.#configure(remapped);
+    this.#configure(remapped, options.keepAliveSeconds ?? 120);
     // Started as root, it becomes the user that Debian's package made for it.
     if (isRoot()) execFileSync('chown', ['-R', 'trafficserver', this.#root]);
     process.on('exit', this.#killOnExit);
@@ -54,8 +63,9 @@ export class TrafficServer {
   /** Starts it and waits until it answers. */
   async start(): Promise<void> {
     const log = fs.openSync(path.join(this.#root, 'output.log'), 'a');
-    const runRoot = path.join(this.#root, 'runroot.yaml');
-    const child = spawn(program, [`--run-root=${runRoot}`, '--maxRecords', '20000'], {
+    const args = [this.#runRoot, '--maxRecords', '20000', ...(this.#isManaged ? ['--nosyslog'] : [])];
+    fs.rmSync(this.#serverLock, { force: true });
+    const child = spawn(this.#isManaged ? manager : program, args, {
       stdio: ['ignore', log, log],
     });
     fs.closeSync(log);
@@ -77,9 +87,25 @@ export class TrafficServer {
     const { promise: gone, resolve } = Promise.withResolvers<void>();
     child.once('exit', () => resolve());
     child.kill('SIGTERM');
-    const timer = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs);
+    const timer = setTimeout(() => this.#killAll(child), stopTimeoutMs);
     await gone;
     clearTimeout(timer);
+  }
+
+  /** Sends SIGKILL to all its processes, and waits until the first is gone. */
+  async kill(): Promise<void> {
+    const child = this.#child;
+    this.#child = null;
+    if (child === null || hasEnded(child)) return;
+    this.#killAll(child);
+    await once(child, 'exit');
+  }
+
+  /** Adds a redirect for this path to `remap.config`, and asks for a reload, which happens later. */
+  async reload(redirected: string): Promise<void> {
+    const rule = `redirect ${this.origin}${redirected} ${this.origin}/\n`;
+    fs.appendFileSync(path.join(this.#root, 'etc/remap.config'), rule);
+    await run('/usr/bin/traffic_ctl', 'config', 'reload', this.#runRoot);
   }
 
   /** Stops the server and removes its files. */
@@ -89,7 +115,26 @@ export class TrafficServer {
     fs.rmSync(this.#root, { recursive: true, force: true });
   }
 
-  #configure(remapped: readonly string[]): void {
+  get #runRoot(): string {
+    return `--run-root=${path.join(this.#root, 'runroot.yaml')}`;
+  }
+
+  /** Holds the process ID of `traffic_server`. */
+  get #serverLock(): string {
+    return path.join(this.#root, 'run/server.lock');
+  }
+
+  #killAll(child = this.#child): void {
+    if (child?.kill('SIGKILL') !== true || !this.#isManaged) return;
+    try {
+      const pid = Number.parseInt(fs.readFileSync(this.#serverLock, 'utf8'), 10);
+      if (pid > 0) process.kill(pid, 'SIGKILL');
+    } catch {
+      // The manager has not started the server yet, or the server has ended.
+    }
+  }
+
+  #configure(remapped: readonly string[], keepAliveSeconds: number): void {
     const write = (name: string, lines: readonly string[]): void =>
       fs.writeFileSync(path.join(this.#root, name), `${lines.join('\n')}\n`);
     const at = (name: string): string => path.join(this.#root, name);
@@ -124,6 +169,7 @@ export class TrafficServer {
         'CONFIG proxy.config.crash_log_helper STRING NULL',
         'CONFIG proxy.config.exec_thread.autoconfig INT 0',
         'CONFIG proxy.config.exec_thread.limit INT 1',
+        `CONFIG proxy.config.http.keep_alive_no_activity_timeout_in INT ${keepAliveSeconds}`,
         'CONFIG proxy.config.stat_api.max_stats_allowed INT 16000',
         '',
       ].join('\n'),

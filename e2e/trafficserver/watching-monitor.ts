@@ -28,6 +28,15 @@ export interface WatchOptions {
   readonly interfaceName: string;
   /** The `http_polling_format`, which polls send as their Accept header. */
   readonly accept: string;
+  /** Sends only health polls, this far apart. By default there are frequent polls of both kinds. */
+  readonly healthIntervalMs?: number;
+}
+
+/** The health polls of the cache, from `/api/cache`. */
+export interface HealthPolls {
+  readonly goodPolls: number;
+  /** The end of the last poll, good or not, on the monitor's clock. */
+  readonly lastMs: number | null;
 }
 
 const waitTimeoutMs = 90_000;
@@ -67,7 +76,10 @@ export class WatchingMonitor {
     const world = worldOfOneCache(options, self);
     const trafficOps = await SimulatedTrafficOps.start(world);
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-watching-'));
-    const settings = { http_polling_format: options.accept };
+    const settings = {
+      http_polling_format: options.accept,
+      stat_polling: options.healthIntervalMs === undefined,
+    };
     const files = await writeMonitorFiles(folder, trafficOps, self, settings);
     const monitor = new MonitorProcess(path.join(import.meta.dirname, '../../monitor/main.ts'), files);
     const origin = `http://127.0.0.1:${options.monitorPort}`;
@@ -93,14 +105,37 @@ export class WatchingMonitor {
 
   /** Waits until a health poll that starts after this call has succeeded. */
   async untilPolled(): Promise<void> {
-    const goodPolls = async (): Promise<number> => {
-      const details = (await this.#get(`/api/cache?name=${this.#cache}`)) as {
-        health: { goodPolls: number };
-      } | null;
-      return details?.health.goodPolls ?? 0;
-    };
-    const before = await goodPolls();
-    await until('two more good polls', async () => (await goodPolls()) >= before + 2);
+    await this.afterGoodPolls(2);
+  }
+
+  /** Waits until this many more health polls have succeeded. */
+  async afterGoodPolls(count: number): Promise<HealthPolls> {
+    let polls = await this.healthPolls();
+    const wanted = polls.goodPolls + count;
+    await until(`${count} more good polls`, async () => {
+      polls = await this.healthPolls();
+      return polls.goodPolls >= wanted;
+    });
+    return polls;
+  }
+
+  async healthPolls(): Promise<HealthPolls> {
+    const details = (await this.#get(`/api/cache?name=${this.#cache}`)) as { health: HealthPolls } | null;
+    return details?.health ?? { goodPolls: 0, lastMs: null };
+  }
+
+  /** Returns the number of the cache's verdicts in the event log. */
+  async verdicts(): Promise<number> {
+    const log = (await this.#get('/publish/EventLog')) as { events: readonly { name: string }[] } | null;
+    if (log === null) throw new Error(`no event log; monitor output:\n${this.#monitor.lastOutput}`);
+    return log.events.filter(({ name }) => name === this.#cache).length;
+  }
+
+  /** Returns the sum of a metric's series. */
+  async metric(name: string): Promise<number> {
+    const text = await (await fetch(`${this.#origin}/metrics`)).text();
+    const series = [...text.matchAll(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)$`, 'gm'))];
+    return series.reduce((sum, [, value]) => sum + Number(value), 0);
   }
 
   /** Returns the cache's availability in CrStates. */
@@ -129,7 +164,8 @@ export class WatchingMonitor {
   }
 }
 
-function worldOfOneCache({ cachePort, interfaceName }: WatchOptions, monitor: WorldMonitor): World {
+function worldOfOneCache(options: WatchOptions, monitor: WorldMonitor): World {
+  const { cachePort, interfaceName, healthIntervalMs = 300 } = options;
   return worldOfRealCache(interfaceName, {
     cachePort,
     monitors: [monitor],
@@ -137,6 +173,6 @@ function worldOfOneCache({ cachePort, interfaceName }: WatchOptions, monitor: Wo
     // The cache reports the machine's real load. A busy machine must not make the cache unavailable,
     // and the cache may answer late.
     profile: { thresholds: { loadavg: 10_000 }, connectionTimeoutMs: 6000 },
-    intervals: { health: 300, stat: 600, peers: 1000, trafficOps: 1000 },
+    intervals: { health: healthIntervalMs, stat: 600, peers: 1000, trafficOps: 1000 },
   });
 }
