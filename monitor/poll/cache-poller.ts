@@ -263,17 +263,19 @@ export class CachePoller {
     const { target } = polled;
     const { family } = probe;
     const { intervalMs } = options;
+    const keepAlive = keepsConnections(target, options);
     const roundMs = intervalMs * target.probes.length;
     return connectProbe(target, probe, {
       accept: options.accept,
       userAgent: this.#options.userAgent,
       path: target.isFar && this.#options.pathTo?.(target.cache),
       maxBodyBytes: options.maxBodyBytes,
-      keepAlive: keepsConnections(target, options),
+      keepAlive,
       idleMs: Math.max(60_000, 2 * roundMs),
-      hints: pollsAfterClose
-        ? { intervalMs, roundMs, onHint: () => this.#onClose(polled, family, intervalMs) }
-        : undefined,
+      hints:
+        pollsAfterClose && keepAlive
+          ? { intervalMs, roundMs, onHint: () => this.#onClose(polled, family, intervalMs) }
+          : undefined,
       retriesErrors: () => retriesErrors?.(target.cache, family) ?? false,
       onRetry: onRetry && (() => onRetry(target.cache, family)),
       secureContext: this.#options.secureContext,

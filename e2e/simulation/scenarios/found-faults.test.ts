@@ -6,6 +6,12 @@
 import { testSeeds } from '../seed-tests.ts';
 
 testSeeds(
+  'crashes',
+  // A stall dates a refusal back, so that an answer from before the outage confirms it.
+  [1110138],
+);
+
+testSeeds(
   'sequences',
   [
     // A takeover drops the second opinions that are running, and a stalled monitor never retries them.

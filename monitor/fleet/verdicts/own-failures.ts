@@ -7,9 +7,9 @@ import { JITTER_MS, NEVER, networkToleranceMs, refutingMs, roundMs, twoReportsMs
 
 /** The polls of one address that have failed in a row. */
 export interface Failures {
-  /** The time at which the first one was overdue. */
+  /** The time at which the first one was overdue, or failed. */
   readonly sinceMs: number;
-  /** The end of the first one if it came without a wait. Earlier responses may be from before an outage. */
+  /** The same if the first one failed without a wait, or else `NEVER`. Earlier responses may be from before an outage. */
   readonly refusedMs: number;
   readonly polls: Streak;
   /** The start of the latest retry. */
@@ -28,6 +28,8 @@ export interface Failures {
 /**
  * Returns true for the first failures, which are confirmed as soon as possible. Later ones wait for the next poll.
  * Four requests count as the first: two polls with their retries, or four refusals.
+ *
+ * @param more the polls that are about to fail too
  */
 export const isUrgent = ({ polls, refusedMs }: Failures, more = 0): boolean =>
   polls.failed + more <= (refusedMs === NEVER ? 2 : 4);
@@ -95,7 +97,7 @@ export class OwnFailures {
   }
 
   /** Continues the failures of an address, unless this monitor has not polled it for a while, or they are outdated. */
-  continue(address: Address, startMs: number, refusedMs = NEVER): Failures {
+  continue(address: Address, startMs: number, isRefused = false): Failures {
     const { nowMs, config, pace } = this.#known;
     const { cache, answeredMs, observations } = address;
     const known = this.#failures.get(address);
@@ -106,9 +108,12 @@ export class OwnFailures {
       nowMs - answeredMs > refutingMs(config, cache.addresses.length, cache.timeoutMs) &&
       !observations.some(isAnswer);
     if (known !== undefined && startMs - known.latestMs < maxGapMs && !isOutdated) return known;
-    const times = { sinceMs: nowMs, refusedMs, retriedMs: NEVER, attemptMs: NEVER, latestMs: nowMs };
     const failures = {
-      ...times,
+      sinceMs: nowMs,
+      refusedMs: isRefused ? nowMs : NEVER,
+      retriedMs: NEVER,
+      attemptMs: NEVER,
+      latestMs: nowMs,
       repeatMs: Infinity,
       polls: new Streak(),
       hadNetwork: false,

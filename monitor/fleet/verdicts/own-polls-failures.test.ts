@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../../common/ids.ts';
-import type { FleetOptions, REPLIES } from './testing/script.ts';
+import { type FleetOptions, REPLIES } from './testing/script.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
 import { TICK_MS } from './timing.ts';
 
@@ -276,4 +276,18 @@ describe('a refusal', () => {
       refuse(() => 'refusing', 6000),
       { down: [], seconds: [0, 0, 1, 2, 3] },
     ));
+});
+
+it('a refusal that a stall has dated back is not confirmed by an answer from before it was read', () => {
+  const { fleet, monitor } = alone();
+  const endMs = fleet.nowMs;
+  monitor.poll('a1-1');
+  const { nowMs } = fleet.pass(10);
+  for (const monotonicMs of [endMs, nowMs]) {
+    const { outcome, response } = REPLIES.refusing;
+    const poll = { cache, family: 'ipv4', poller: 'health', outcome, durationMs: 0 } as const;
+    monitor.states.record({ ...poll, endMs: monotonicMs, monotonicMs });
+    monitor.verdicts.polled({ ...poll, endMs: monotonicMs, monotonicMs }, response);
+  }
+  assert.deepEqual([monitor.down, monitor.verdicts.isUnsure], [[], true]);
 });

@@ -178,7 +178,7 @@ export class OwnPolls {
     // After a stall, `nowMs - durationMs` would date a request from an outage after its end.
     const startMs = endMs - durationMs;
     const isRefused = durationMs < cache.timeoutMs / 2;
-    const failures = this.#failures.continue(address, startMs, isRefused ? endMs : NEVER);
+    const failures = this.#failures.continue(address, startMs, isRefused);
     const wasConfirmed = failures.isConfirmed;
     failures.polls.add(FAILED);
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
