@@ -33,8 +33,8 @@ export class RestartPolls {
     intervalMs: number,
   ): void {
     const { failing, health } = state.polls;
-    if (outcome.kind === 'answer' || failing[probe.family] !== null || health.goodPolls === 0) return;
-    if (!followsClose && !isRefusal(outcome.failure)) return;
+    if (outcome.kind === 'answer' || !isRefusal(outcome.failure)) return;
+    if (failing[probe.family] !== null || health.goodPolls === 0) return;
     const calmMs = monotonicMs - (this.#crashedMs.get(state) ?? Number.NEGATIVE_INFINITY);
     this.#crashedMs.set(state, monotonicMs);
     // A close leads to a poll only after a calm time.
