@@ -148,12 +148,18 @@ export class Probes {
     const probed = this.#paths.get(key);
     if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;
     const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
-    if (isUsable) this.#fastestMs.set(key, Math.min(this.#fastestMs.get(key) ?? Infinity, poll.durationMs));
-    // The probes at both ends of an outage may have waited for the network.
-    const probeMs = isUsable && !wasFailing ? poll.durationMs : (this.#fastestMs.get(key) ?? 0);
-    paths.mergePath(self, key, { answeredMs: isUsable ? poll.endMs : answeredMs, probeMs });
-    if (!isUsable && failingMs === null && answeredMs < sentMs)
-      paths.mergePath(self, key, { failingMs: poll.endMs });
+    // The probes at both ends of an outage may have waited for the network, so the fastest one replaces them.
+    if (isUsable) {
+      const fastestMs = Math.min(this.#fastestMs.get(key) ?? Infinity, poll.durationMs);
+      this.#fastestMs.set(key, fastestMs);
+      paths.mergePath(self, key, {
+        answeredMs: poll.endMs,
+        probeMs: wasFailing ? fastestMs : poll.durationMs,
+      });
+      return;
+    }
+    paths.mergePath(self, key, { answeredMs, probeMs: this.#fastestMs.get(key) ?? 0 });
+    if (failingMs === null && answeredMs < sentMs) paths.mergePath(self, key, { failingMs: poll.endMs });
   }
 
   /** Returns false if the cachegroup has no cache to probe. */

@@ -61,10 +61,12 @@ describe('with `health.fall` and `health.rise`, a deputy', () => {
   }
 
   it('does not wait because of its answer in an earlier incident', () => {
-    const fleet = ScriptedFleet.settled(options);
-    results(fleet, 'erroring', ['healthy']);
-    reply(fleet, {});
-    assert.deepEqual(results(fleet.pass(20_000), 'erroring', ['erroring']), ['failed']);
+    for (const calmMs of [2 * INTERVAL_MS, 20_000]) {
+      const fleet = ScriptedFleet.settled(options);
+      results(fleet, 'erroring', ['healthy']);
+      reply(fleet, {});
+      assert.deepEqual(results(fleet.pass(calmMs), 'erroring', ['erroring']), ['failed']);
+    }
   });
 
   it('gives a cache its first state after one answer', () => {

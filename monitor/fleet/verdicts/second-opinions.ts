@@ -145,9 +145,8 @@ export class SecondOpinions {
     const [from, to] = [levelOver(verdict, address.family, monitored), levelOf(cause)];
     const streak = getOrCreate(this.#streaks, address, () => new Streak());
     const isEnough = streak.counts(from, to, monitored.protection);
-    const isFromEarlierDoubt =
-      address.needsDeputies && (address.own?.atMs ?? NEVER) < address.deputiesSinceMs;
-    const keepsCacheUp = isAnswering(address) && !isFromEarlierDoubt;
+    // An answer from an earlier incident may not have expired yet.
+    const keepsCacheUp = isAnswering(address) && (address.own?.atMs ?? NEVER) > (address.doubtMs ?? NEVER);
     return isEnough || cause.kind === 'not-available' || (to < from && !keepsCacheUp);
   }
 }

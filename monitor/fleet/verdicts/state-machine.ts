@@ -129,7 +129,7 @@ export class StateMachine {
     if (caches.doubts.size <= doubts || nowMs >= this.#hurriesUntilMs) return;
     this.#hurriesUntilMs = NEVER;
     deputies.reset();
-    this.#opinions.tick(false);
+    this.#startOpinions(false);
   }
 
   /** Skips a poll that says nothing about its cache any more. */
@@ -169,7 +169,7 @@ export class StateMachine {
     const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
     if (stalledMs > TICK_MS && this.#tickedMs > NEVER) caches.extendWaits(this.#tickedMs, stalledMs);
     this.#tickedMs = nowMs;
-    this.#hurriesUntilMs = config.usesNetwork ? nowMs + TICK_MS : NEVER;
+    this.#hurriesUntilMs = nowMs + TICK_MS;
     this.#updateSelf();
     deputies.reset();
     network.reset();
@@ -194,7 +194,11 @@ export class StateMachine {
       // A 503 must also end after a snapshot that leaves nothing to poll.
       if (config.usesNetwork || (blindness.reason ?? blindness.uplinkProblem) !== null) blindness.review();
     }
-    if (config.usesNetwork) this.#opinions.tick(isSlowTick);
+    this.#startOpinions(isSlowTick);
+  }
+
+  #startOpinions(isSlowTick: boolean): void {
+    if (this.known.config.usesNetwork) this.#opinions.tick(isSlowTick);
   }
 
   /** Updates what reports say about this monitor. */
