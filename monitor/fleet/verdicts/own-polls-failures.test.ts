@@ -291,3 +291,14 @@ it('a refusal that a stall has dated back is not confirmed by an answer from bef
   }
   assert.deepEqual([monitor.down, monitor.verdicts.isUnsure], [[], true]);
 });
+
+it('the retry of a silent cache needs no probe if its neighbour has just answered', () => {
+  const { fleet, monitor, fail } = alone();
+  fail('silent');
+  monitor.poll(cache);
+  fleet.pass(TIMEOUT_MS / 2 - 50);
+  monitor.poll('a1-1');
+  const { nowMs } = fleet;
+  fleet.pass(50);
+  assert.deepEqual(monitor.effects('send-probe', nowMs), []);
+});

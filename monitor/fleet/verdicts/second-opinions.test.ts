@@ -65,7 +65,10 @@ describe('with `health.fall` and `health.rise`, a deputy', () => {
       const fleet = ScriptedFleet.settled(options);
       results(fleet, 'erroring', ['healthy']);
       reply(fleet, {});
-      assert.deepEqual(results(fleet.pass(calmMs), 'erroring', ['erroring']), ['failed']);
+      reply(fleet.pass(calmMs), { a: 'erroring', b: 'erroring' });
+      for (let poll = 0; poll < 3; poll++) fleet.pass(10).monitor('a-0').poll(cache);
+      nextOpinion(fleet);
+      assert.equal(resultOf(fleet.pass(2 * TICK_MS)), 'failed');
     }
   });
 
