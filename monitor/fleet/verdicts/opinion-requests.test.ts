@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { groupName } from '../../../common/ids.ts';
+import { cacheName, groupName } from '../../../common/ids.ts';
 import { MAX_OPINION_REQUESTS } from '../../api/observations-route.ts';
 import type { FleetOptions } from './testing/script.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
@@ -203,4 +203,15 @@ describe('the owner of a failing cache', () => {
     fleet.fetchReport(fleet.monitor('b-0'), fleet.monitor('a-0'));
     assert.deepEqual(nextRequest(fleet.pass(2 * TICK_MS), 'b-0', 'c'), []);
   });
+});
+
+it('a second opinion on request waits for `health.fall` after its own answer', () => {
+  const fleet = fleetOf('ab', { profile: { protection: { 'health.fall': 3 } } });
+  const address = fleet.monitor('b-0').verdicts.known.caches.find(cacheName('a1-0'), 'ipv4');
+  fleet.monitor('a-0').does.poll = false;
+  request(fleet, 'b-0').until(() => address?.own?.result === 'healthy');
+  fleet.replyTo = () => 'erroring';
+  request(fleet.pass(HOP_MS), 'b-0').until(() => opinionsOf(fleet, 'b-0') === 2);
+  fleet.pass(2 * TICK_MS);
+  assert.deepEqual([opinionsOf(fleet, 'b-0'), address?.own?.result], [2, 'healthy']);
 });

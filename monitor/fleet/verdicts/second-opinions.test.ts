@@ -60,6 +60,14 @@ describe('with `health.fall` and `health.rise`, a deputy', () => {
     it(title, () => assert.deepEqual(results(ScriptedFleet.settled(options), 'erroring', replies), expected));
   }
 
+  it('also waits for `fall` if the cache that its answers keep up falls silent', () => {
+    const fleet = ScriptedFleet.settled(options);
+    fleet.kill('a-0');
+    results(fleet, 'silent', ['healthy', 'silent']);
+    assert.equal(resultOf(fleet.pass(TIMEOUT_MS)), 'healthy');
+    assert.equal(resultOf(fleet.pass(2 * INTERVAL_MS)), 'failed');
+  });
+
   it('does not wait because of its answer in an earlier incident', () => {
     for (const calmMs of [2 * INTERVAL_MS, 20_000]) {
       const fleet = ScriptedFleet.settled(options);

@@ -146,7 +146,8 @@ export class SecondOpinions {
     const streak = getOrCreate(this.#streaks, address, () => new Streak());
     const isEnough = streak.counts(from, to, monitored.protection);
     // An answer from an earlier incident may not have expired yet.
-    const keepsCacheUp = isAnswering(address) && (address.own?.atMs ?? NEVER) > (address.doubtMs ?? NEVER);
+    const sinceMs = address.needsDeputies ? address.deputiesSinceMs : NEVER;
+    const keepsCacheUp = isAnswering(address) && (address.own?.atMs ?? NEVER) >= sinceMs;
     return isEnough || cause.kind === 'not-available' || (to < from && !keepsCacheUp);
   }
 }
