@@ -210,6 +210,8 @@ it('a second opinion on request waits for `health.fall` after its own answer', (
   const address = fleet.monitor('b-0').verdicts.known.caches.find(cacheName('a1-0'), 'ipv4');
   fleet.monitor('a-0').does.poll = false;
   request(fleet, 'b-0').until(() => address?.own?.result === 'healthy');
+  // A new assignment reviews every cache, which must not outdate the answer.
+  fleet.pass(TICK_MS).replan({});
   fleet.replyTo = () => 'erroring';
   request(fleet.pass(HOP_MS), 'b-0').until(() => opinionsOf(fleet, 'b-0') === 2);
   fleet.pass(2 * TICK_MS);

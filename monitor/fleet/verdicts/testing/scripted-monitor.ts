@@ -152,7 +152,10 @@ export class ScriptedMonitor {
     );
   }
 
-  /** A request is sent again after half the timeout, unless it got a response or a refusal. Only scheduled polls keep their connections. */
+  /**
+   * A request is sent again after half the timeout, unless it got a response or a refusal. Only scheduled polls keep
+   * their connections.
+   */
   #send(
     wanted: Pick<Request, 'cache' | 'family' | 'kind'>,
     onRetry: (() => void) | undefined,
