@@ -119,6 +119,16 @@ describe('a schedule', () => {
     }
   });
 
+  it('loses no early tick that meets a skipped regular one', (t) => {
+    const { schedule, pass, timesOf } = scheduleAt(t, 1000);
+    schedule.start();
+    for (let count = 1; count <= 200; count++) {
+      schedule.addEarly('edge-1');
+      pass(10);
+      assert.equal(timesOf('edge-1').length, count);
+    }
+  });
+
   it('limits the early ticks per slot, but never delays a member beyond its own slot', (t) => {
     const { schedule, ticks, pass, timesOf } = scheduleAt(t, 1000, { maxEarlyTicks: 2 });
     const ids = names(400);

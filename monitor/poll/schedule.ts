@@ -189,15 +189,18 @@ export class Schedule {
     return true;
   }
 
-  /** Skips a tick within half an interval of the last one, because rates over a short time are unreliable. */
+  /**
+   * Skips a tick within half an interval of the last one, because rates over a short time are unreliable. A member that
+   * waits for an early tick always takes it.
+   */
   #takeTick(id: string, slot: number): boolean {
     // The usual case.
     if (this.#early.size === 0 && this.#displaced.size === 0) return true;
-    this.#early.delete(id);
+    const isAwaited = this.#early.delete(id);
     const displaced = this.#displaced.get(id);
     if (displaced === undefined) return true;
     this.#displaced.delete(id);
-    return slot - displaced >= this.#slots.length / 2;
+    return isAwaited || slot - displaced >= this.#slots.length / 2;
   }
 
   #runEarlyTicks(slot: number): void {
