@@ -146,8 +146,7 @@ export class SecondOpinions {
     const streak = getOrCreate(this.#streaks, address, () => new Streak());
     const isEnough = streak.counts(from, to, monitored.protection);
     // An answer from an earlier incident may not have expired yet.
-    const sinceMs = address.needsDeputies ? address.deputiesSinceMs : NEVER;
-    const keepsCacheUp = isAnswering(address) && (address.own?.atMs ?? NEVER) >= sinceMs;
+    const keepsCacheUp = isAnswering(address) && (address.own?.atMs ?? NEVER) >= incidentMs(address);
     return isEnough || cause.kind === 'not-available' || (to < from && !keepsCacheUp);
   }
 }
@@ -155,3 +154,11 @@ export class SecondOpinions {
 /** Returns true if this monitor's last poll was answered and has not expired. */
 const isAnswering = ({ own, observations }: Address): boolean =>
   own !== null && isAnswer(own) && observations.includes(own);
+
+/** Returns the start of the pollers' trouble. It goes on while one of them fails, even if a stand-in answers for a while. */
+function incidentMs({ needsDeputies, deputiesSinceMs, observations }: Address): number {
+  const polls = observations.filter(({ isScheduled }) => isScheduled);
+  return needsDeputies
+    ? Math.min(deputiesSinceMs, ...polls.map(({ sinceMs }) => sinceMs ?? Infinity))
+    : NEVER;
+}
