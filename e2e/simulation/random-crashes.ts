@@ -31,7 +31,7 @@ export function crashes(
     () => [crashing()],
     () => [crashing()],
     () => restart(),
-    () => Array.from({ length: integerBetween(random, 2, 5) }, () => restart(8000 * random())).flat(),
+    () => Array.from({ length: integerBetween(random, 2, 8) }, () => restart(8000 * random())).flat(),
     () => [[`${subject} reloads`, () => reload(cdn, prefix)]],
     () => [[`${subject} closes connections after ${keepAliveMs} ms`, closeSoon]],
     () => firewallRestart(),

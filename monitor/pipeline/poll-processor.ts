@@ -21,10 +21,10 @@ import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import { CostlyCaches } from './costly-caches.ts';
+import { Crashes } from './crashes.ts';
 import { FirstFailures } from './first-failures.ts';
 import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
 import type { PollReview } from './poll-review.ts';
-import { RestartPolls } from './restart-polls.ts';
 import { StatRecorder } from './stat-recorder.ts';
 import { ThresholdWarnings } from './threshold-warnings.ts';
 
@@ -75,7 +75,7 @@ export class PollProcessor {
   readonly #stats: StatRecorder;
   readonly #thresholds: ThresholdWarnings;
   readonly #firstFailures: FirstFailures;
-  readonly #restarts: RestartPolls;
+  readonly #crashes: Crashes;
   readonly #pollers: Readonly<Record<PollerName, CachePoller>>;
   #intervalsMs: Readonly<Record<PollerName, number>> = { health: 0, stat: 0 };
   #size = 0;
@@ -87,7 +87,12 @@ export class PollProcessor {
     this.#stats = new StatRecorder({ ...options, costly: this.costly });
     this.#thresholds = new ThresholdWarnings(options.onWarning);
     this.#firstFailures = new FirstFailures(options.onWarning);
-    this.#restarts = new RestartPolls(options.states, (cache, family) => this.pollSoon(cache, family));
+    this.#crashes = new Crashes({
+      states: options.states,
+      retriesInLoops: options.review !== null,
+      intervalMs: () => this.#intervalsMs.health,
+      pollSoon: (cache, family) => this.pollSoon(cache, family),
+    });
     this.#pollers = { health: this.#newPoller('health'), stat: this.#newPoller('stat') };
   }
 
@@ -149,7 +154,7 @@ export class PollProcessor {
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
       ticks: this.counters[poller],
       pathTo: (cache) => review?.pathTo(cache),
-      pollsAfterClose: poller === 'health',
+      onClose: poller === 'health' ? (cache) => this.#crashes.closed(cache, monotonicNow()) : undefined,
       retriesErrors: (cache, family) =>
         review !== null && states.get(cache)?.toleratesFailure(family) !== true,
       onRetry:
@@ -236,7 +241,8 @@ export class PollProcessor {
         return;
       poll = { ...poll, isUnsent: true };
     }
-    if (state !== undefined) this.#record(state, poll, result);
+    if (state !== undefined && (poller === 'stat' || this.#crashes.polled(state, result)))
+      this.#record(state, poll, result);
   }
 
   /** Updates the verdict of a cache with a poll. */
@@ -244,7 +250,6 @@ export class PollProcessor {
     const { states, review, notifyPeers } = this.#options;
     const { cache, outcome, endMs, durationMs } = poll;
     const before = state.firstHand ?? state.verdict;
-    if (poll.poller === 'health') this.#restarts.review(state, result, this.#intervalsMs.health);
     if (states.record(poll)) notifyPeers();
     review?.polled(poll, responseOf(result));
     this.#thresholds.review(states.polledLocally, result.monotonicMs);

@@ -70,8 +70,8 @@ export interface PollerOptions {
   readonly onResult: (result: PollResult) => unknown;
   /** Counts the ticks for the metrics. */
   readonly ticks?: TickObserver;
-  /** True if a cache is polled early when it closes a connection, as it does in a crash. Defaults to false. */
-  readonly pollsAfterClose?: boolean;
+  /** Called when a cache closes a connection as it does in a crash. Returns true if it should be polled early. */
+  readonly onClose?: ((cache: CacheName) => boolean) | undefined;
   /** As in `RetryingConnectionOptions`. Defaults to false. */
   readonly retriesErrors?: (cache: CacheName, family: Family) => boolean;
   /** Called when a poll has had no response for half its timeout, and is sent again. */
@@ -253,13 +253,14 @@ export class CachePoller {
   #onClose(polled: PolledTarget, family: Family, intervalMs: number): void {
     const nowMs = this.#timers.now();
     if (polled.running || nowMs < polled.ignoresClosesUntilMs) return;
+    if (!this.#options.onClose?.(polled.target.cache)) return;
     polled.ignoresClosesUntilMs = nowMs + intervalMs;
     polled.hasClosed = true;
     this.pollSoon(polled.target.cache, family);
   }
 
   #connect(polled: PolledTarget, probe: Probe, options: PollOptions): ProbeConnection {
-    const { onRetry, retriesErrors, pollsAfterClose } = this.#options;
+    const { onRetry, retriesErrors, onClose } = this.#options;
     const { target } = polled;
     const { family } = probe;
     const { intervalMs } = options;
@@ -273,7 +274,7 @@ export class CachePoller {
       keepAlive,
       idleMs: Math.max(60_000, 2 * roundMs),
       hints:
-        pollsAfterClose && keepAlive
+        onClose && keepAlive
           ? { intervalMs, roundMs, onHint: () => this.#onClose(polled, family, intervalMs) }
           : undefined,
       retriesErrors: () => retriesErrors?.(target.cache, family) ?? false,

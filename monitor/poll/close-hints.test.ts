@@ -15,9 +15,9 @@ function url() {
 }
 
 it('a keep-alive timeout gives no hint, even if it is not exact', () => {
-  const { isHint, closes } = url();
+  const { isHint } = url();
   for (const [poll, idleMs] of [1000, 1900, 1200, 2900, 1000].entries())
-    assert.equal(isHint(3000 * poll + idleMs, idleMs) || closes.isCrashLoop, false);
+    assert.equal(isHint(3000 * poll + idleMs, idleMs), false);
 });
 
 it('a limit on requests gives one hint, and a crash of that server another', () => {
@@ -29,14 +29,13 @@ it('a limit on requests gives one hint, and a crash of that server another', () 
 it('each crash gives a hint, even at the same moment after a poll', () => {
   const { isHint, closes } = url();
   for (const nowMs of [10_000, 20_000]) {
-    assert.equal(isHint(nowMs, 1000) && !closes.isCrashLoop, true);
+    assert.equal(isHint(nowMs, 1000), true);
     closes.failed(nowMs + 30);
   }
 });
 
-it('a crash within two intervals of a failure is a crash loop, and gives no hint', () => {
+it('a close within two intervals of a failure or another close gives no hint', () => {
   const { isHint, closes } = url();
   closes.failed(10_000);
-  for (const nowMs of [15_000, 20_000, 25_000])
-    assert.deepEqual([isHint(nowMs, nowMs % 3000), closes.isCrashLoop], [false, true]);
+  for (const nowMs of [15_000, 20_000, 25_000]) assert.equal(isHint(nowMs, nowMs % 3000), false);
 });

@@ -1,9 +1,6 @@
 /** Two closes after idle times that differ by less have the same cause. */
 const SAME_IDLE_MS = 100;
 
-/** A failure within this many intervals before a close makes that a repeated crash. */
-const LOOP_INTERVALS = 10;
-
 export interface CloseHintsOptions {
   /** The time between two polls of the cache, and between two polls of this URL. */
   readonly intervalMs: number;
@@ -17,14 +14,11 @@ export interface CloseHintsOptions {
  * but servers also do so by habit.
  */
 export class CloseHints {
-  /** True if the last close has followed a failure and was no hint, as in a cache that crashes again and again. */
-  isCrashLoop = false;
   readonly #options: CloseHintsOptions;
   /** No close before this time is a hint. */
   #calmMs: number;
   /** The idle time before the last close, unless a poll has failed since. */
   #idleMs = Number.NaN;
-  #failedMs = Number.NEGATIVE_INFINITY;
 
   /** A server with a short keep-alive timeout shows that in the first round. */
   constructor(options: CloseHintsOptions, nowMs: number) {
@@ -38,15 +32,13 @@ export class CloseHints {
     const isHint = nowMs >= this.#calmMs && !(Math.abs(idleMs - this.#idleMs) < SAME_IDLE_MS);
     this.#pause(nowMs);
     this.#idleMs = idleMs;
-    this.isCrashLoop = !isHint && nowMs - this.#failedMs < LOOP_INTERVALS * this.#options.intervalMs;
     if (isHint) this.#options.onHint();
   }
 
-  /** Records a failed request. A cache that crashes again and again gets only its regular polls. */
+  /** Records a failed request. A server that is down cannot show its habits, so the pause must go on. */
   failed(nowMs: number): void {
     this.#pause(nowMs);
     this.#idleMs = Number.NaN;
-    this.#failedMs = nowMs;
   }
 
   /** A keep-alive timeout closes a connection in every round, and so renews the pause. */

@@ -5,7 +5,6 @@ import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { answered, failed, fetchOver, head, optionsFor } from '../testing/fetching.ts';
 import { freePort, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { CloseHints } from './close-hints.ts';
 import { Exchange } from './exchange.ts';
 import { attemptStartMs } from './fetch-outcome.ts';
 import { RetryingConnection } from './retrying-connection.ts';
@@ -13,10 +12,10 @@ import { RetryingConnection } from './retrying-connection.ts';
 const TIMEOUT_MS = 2000;
 
 /** Creates a connection with manual timers. It is closed after the test. */
-function connectionTo(t: TestContext, port: number, retriesErrors = false, closes?: CloseHints) {
+function connectionTo(t: TestContext, port: number, retriesErrors = false) {
   const timers = new ManualTimers();
   const options = optionsFor(`http://127.0.0.1:${port}/`, { timeoutMs: TIMEOUT_MS, timers });
-  const connection = new RetryingConnection({ ...options, closes, retriesErrors: () => retriesErrors });
+  const connection = new RetryingConnection({ ...options, retriesErrors: () => retriesErrors });
   t.after(() => connection.close());
   return { connection, timers };
 }
@@ -185,15 +184,14 @@ describe('a request without a response', { concurrency: true }, () => {
     assert.equal(server.connections(), 2);
   });
 
-  it('does not fail the poll if it is refused in a crash loop, and the retry succeeds', async (t) => {
-    const port = await freePort();
-    const closes = new CloseHints({ intervalMs: 3000, roundMs: 3000, onHint: assert.fail }, 0);
-    closes.failed(0);
-    closes.closed(0, 0);
-    const { connection, timers } = connectionTo(t, port, true, closes);
+  it('does not fail the poll if the retry succeeds', async (t) => {
+    let sockets = 0;
+    const server = await tcpServer(t, (socket) =>
+      sockets++ === 0 ? speaksNoHttp(socket) : onRequest(socket, () => answer(socket)),
+    );
+    const { connection, timers } = connectionTo(t, server.port, true);
     const outcome = fetchOver(connection);
     await until('the retry is scheduled', () => timers.nextMs === TIMEOUT_MS / 2);
-    await tcpServer(t, (socket) => onRequest(socket, () => answer(socket)), port);
     timers.pass(TIMEOUT_MS / 2);
     assert.equal(answered(await outcome).body, 'ok');
     assert.equal(attemptStartMs(await outcome, 0), TIMEOUT_MS / 2);

@@ -19,7 +19,7 @@ export interface RetryingConnectionOptions extends ConnectionOptions {
  * - A firewall that has forgotten a kept-alive connection drops its packets, while a new connection works. The
  *   first request stays open, so a slow cache loses nothing. This retry is sent only if the last response was fast.
  * - An error such as "no route" may be temporary. If `retriesErrors` returns true, it counts only when it happens
- *   twice. A refusal counts at once, except in a crash loop, where that would make the verdict flap.
+ *   twice. A refusal counts at once.
  *
  * The first good answer wins, and the poll fails only when both requests have failed.
  */
@@ -101,8 +101,7 @@ export class RetryingConnection {
   }
 
   #needsRetry(failure: FetchFailure): boolean {
-    const { closes, retriesErrors } = this.#options;
-    return isNoResponse(failure) && (!isRefusal(failure) || closes?.isCrashLoop === true) && retriesErrors();
+    return isNoResponse(failure) && !isRefusal(failure) && this.#options.retriesErrors();
   }
 
   /** Keeps the given connection, closes the other one, and cancels a pending retry. */
