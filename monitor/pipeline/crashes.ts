@@ -57,7 +57,7 @@ export class Crashes {
     this.#options = options;
   }
 
-  /** Takes a closed connection that may mean a crash. Returns true if the cache should be polled now. */
+  /** Takes a close that may mean a crash. Returns true if the cache should be polled now; otherwise it prolongs the loop. */
   closed(cache: CacheName, nowMs: number): boolean {
     const state = this.#options.states.get(cache);
     const series = state && this.#seriesOf(state, nowMs);
