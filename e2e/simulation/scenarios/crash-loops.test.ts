@@ -70,15 +70,21 @@ describe('after a crash loop', () => {
     });
   }
 
-  it('an IP family that goes on refusing goes down, while the other answers', async () => {
-    const cdn = await cdnOf(BOTH_FAMILIES);
-    await outagesIn(cdn, 5, 2000, 2000);
-    cdn.pathOf = (_, { name }, family) => (name === cache && family === 'ipv6' ? 'refused' : 'open');
-    for (const monitor of (await cdn.run(15_000)).alive) {
-      const { ipv4Available, ipv6Available } = monitor.verdictOn(cache);
-      assert.deepEqual([ipv4Available, ipv6Available], [true, false]);
-    }
-  });
+  // With the long timeout, regular polls over the other family come between the retries.
+  for (const [timeoutMs, withinMs] of [
+    [2000, 15_000],
+    [8000, 25_000],
+  ] as const) {
+    it(`an IP family that goes on refusing goes down within ${withinMs} ms, while the other answers`, async () => {
+      const cdn = await cdnOf({ ...BOTH_FAMILIES, timeoutMs });
+      await outagesIn(cdn, 5, 2000, 2000);
+      cdn.pathOf = (_, { name }, family) => (name === cache && family === 'ipv6' ? 'refused' : 'open');
+      for (const monitor of (await cdn.run(withinMs)).alive) {
+        const { ipv4Available, ipv6Available } = monitor.verdictOn(cache);
+        assert.deepEqual([ipv4Available, ipv6Available], [true, false]);
+      }
+    });
+  }
 
   it('closed connections count again only after 100 calm intervals', async () => {
     const cdn = await cdnOf(LEGACY);
