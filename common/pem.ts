@@ -9,6 +9,10 @@ export function certificatesIn(pem: string): X509Certificate[] {
   return found.map((text) => new X509Certificate(text));
 }
 
+/** Returns true if a renewal of this certificate is listed beside it. */
+export const isSuperseded = (one: X509Certificate, all: readonly X509Certificate[]): boolean =>
+  all.some((other) => other.subject === one.subject && other.validToDate > one.validToDate);
+
 /** @throws Error if a valid certificate would be replaced by one that has expired or is not valid yet */
 export function checkReplacement<Certificate>(
   inUse: Certificate | null | undefined,

@@ -14,6 +14,7 @@ import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
 import { RequestCounters } from './serve/http/request-counters.ts';
 import type { StaticPages } from './serve/http/static-pages.ts';
 import { MdmSender } from './serve/metrics/mdm.ts';
+import { type CertificatesInUse, OwnCertificates } from './serve/metrics/own-certificates.ts';
 import { MetricsRegistry, monitorState } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
 import { createRoutes, createSiteRoutes } from './serve/routing/routes.ts';
@@ -33,6 +34,7 @@ export interface ServingOptions extends Pick<HistoryServiceOptions, 'links' | 'i
   readonly logs: MonitorLogs;
   /** Undefined without the key `site`. */
   readonly sitePem: (() => SitePem) | undefined;
+  readonly pollCertificates: () => CertificatesInUse['polls'];
   readonly gateClosedReason: (scope: GateScope) => string | null;
   /** Returns the reason why this monitor is not ready, or null if it is. */
   readonly notReadyReason: () => string | null;
@@ -57,8 +59,16 @@ export class Serving {
   constructor(options: ServingOptions) {
     this.#options = options;
     const { served, counters, notReadyReason, logs } = options;
+    const ownCertificates = new OwnCertificates();
     const metrics = new MetricsRegistry({
-      state: () => monitorState(served, counters, this.#requestCounters, notReadyReason() === null),
+      state: () => ({
+        ...monitorState(served, counters, this.#requestCounters, notReadyReason() === null),
+        certificateExpiries: ownCertificates.expiries({
+          https: this.#listeners.chain,
+          polls: options.pollCertificates(),
+          ops: served.settings().ops,
+        }),
+      }),
       perCache: () => served.settings().monitor.metricsPerCache,
     });
     const statsd: StatsdOptions = {

@@ -224,6 +224,7 @@ export class TrafficMonitor {
       links: this.monitoring.links,
       isShortOfCpu: () => this.monitoring.distributed?.known.pace.isShortOfCpu === true,
       sitePem: siteFiles === null ? undefined : () => siteFiles.current.pem,
+      pollCertificates: () => this.#access.certificates,
       served: this.#served(identity),
       events: this.#eventStream,
       notifications: this.#notifications,

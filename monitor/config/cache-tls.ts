@@ -20,6 +20,11 @@ export class CacheTls {
   pair: KeyPair | null = null;
   #texts: readonly (string | null)[] = [null, null, null];
 
+  /** The client certificate and the extra authorities in use, in PEM. */
+  get certificates(): { readonly cert: string | null; readonly ca: string | null } {
+    return { cert: this.pair?.cert ?? null, ca: this.#texts[0] ?? null };
+  }
+
   /**
    * Reads the files, and returns true if they have changed.
    *

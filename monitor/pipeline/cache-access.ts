@@ -72,6 +72,10 @@ export class CacheAccess {
     return this.#tls.context;
   }
 
+  get certificates(): CacheTls['certificates'] {
+    return this.#tls.certificates;
+  }
+
   /** Call it before the first snapshot. */
   async start(): Promise<void> {
     const saved = await this.#addressFile.read(

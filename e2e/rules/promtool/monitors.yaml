@@ -385,3 +385,32 @@ tests:
               runbook: docs/runbooks/TrafficMonitorTrafficOpsUnreachable.md
               web_ui: "#events?only=causes"
       - { eval_time: 25m, alertname: TrafficMonitorTrafficOpsUnreachable, exp_alerts: [] }
+
+  - name: a monitor's certificate comes close to its end, expires, and is renewed
+    interval: 1m
+    input_series:
+      - series: tm_certificate_expiry_timestamp_seconds{cdn="cdn1", instance="tm-1", certificate="https"}
+        values: "1209900x19 1800x19 7776000x10"
+      - series: tm_certificate_expiry_timestamp_seconds{cdn="cdn1", instance="tm-1", certificate="traffic_ops"}
+        values: "7776000x50"
+    alert_rule_test:
+      - { eval_time: 14m, alertname: TrafficMonitorCertificateExpiring, exp_alerts: [] }
+      - eval_time: 18m
+        alertname: TrafficMonitorCertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1, certificate: https }
+            exp_annotations:
+              summary: The https certificate of tm-1 expires in 13d 23h 47m 0s.
+              description: Renew it or its CA. Connections that need it fail after the expiry.
+              runbook: docs/runbooks/TrafficMonitorCertificateExpiring.md
+              web_ui: "#groups"
+      - eval_time: 35m
+        alertname: TrafficMonitorCertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1, certificate: https }
+            exp_annotations:
+              summary: The https certificate of tm-1 has expired.
+              description: Renew it or its CA. Connections that need it fail after the expiry.
+              runbook: docs/runbooks/TrafficMonitorCertificateExpiring.md
+              web_ui: "#groups"
+      - { eval_time: 41m, alertname: TrafficMonitorCertificateExpiring, exp_alerts: [] }

@@ -107,6 +107,20 @@ groups:
           runbook: docs/runbooks/TrafficMonitorRestarting.md
           web_ui: "#groups"
 
+      # Keeps firing after the expiry.
+      - alert: TrafficMonitorCertificateExpiring
+        expr: tm_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The {{ $labels.certificate }} certificate of {{ $labels.instance }}
+            {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.
+          description: Renew it or its CA. Connections that need it fail after the expiry.
+          runbook: docs/runbooks/TrafficMonitorCertificateExpiring.md
+          web_ui: "#groups"
+
       # The real age of a backup copy is unknown: the metric counts from the monitor's start until Traffic Ops confirms
       # the copy. If no monitor reaches Traffic Ops, TrafficMonitorTrafficOpsUnreachable fires instead.
       - alert: TrafficMonitorSnapshotStale

@@ -2,7 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
 import { messageOf } from '../../../common/log.ts';
 import { timeText } from '../../../common/message-text.ts';
-import { certificatesIn } from '../../../common/pem.ts';
+import { certificatesIn, isSuperseded } from '../../../common/pem.ts';
 import { hostsOfSite, listedSites } from '../../../common/sites/listed-sites.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { CheckArguments } from '../../config/arguments.ts';
@@ -142,9 +142,8 @@ function checkAuthorities(name: string, pem: string, report: Report): void {
 
 function warnOfAuthorities(name: string, authorities: readonly X509Certificate[], report: Report): void {
   for (const one of authorities) {
+    if (isSuperseded(one, authorities)) continue;
     const end = one.validToDate;
-    // A renewed authority may be listed beside the old one.
-    if (authorities.some((other) => other.subject === one.subject && other.validToDate > end)) continue;
     const problem = datesProblem(one) ?? (isSoon(end) ? `expires on ${timeText(end)}` : null);
     if (problem !== null) report.warn(`${name}: the CA ${oneLine(one.subject)} ${problem}; replace it`);
   }

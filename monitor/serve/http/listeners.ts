@@ -97,6 +97,11 @@ export class Listeners {
     return expiryProblem(this.#certificate);
   }
 
+  /** The certificate chain in use, in PEM. Null without HTTPS. */
+  get chain(): string | null {
+    return this.#certificate?.cert.toString() ?? null;
+  }
+
   /** The open ports, HTTP first. */
   get ports(): readonly number[] {
     return this.#open().map(({ number }) => number);

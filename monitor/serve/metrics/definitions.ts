@@ -32,6 +32,10 @@ export const METRICS = {
   tm_ready: gauge('1 if /readyz succeeds.'),
   tm_errors_total: counter('`Error Count` of /publish/Stats. It omits Traffic Ops errors.'),
   tm_events_total: counter('Availability changes in the event log.'),
+  tm_certificate_expiry_timestamp_seconds: gauge(
+    "First expiry in the monitor's own chain for https, cache_polling or traffic_ops. Last expiry in the CA file for cache_polling_ca or traffic_ops_ca.",
+    'certificate',
+  ),
 
   tm_cachegroup_caches: gauge('ONLINE, REPORTED and ADMIN_DOWN caches.', 'cachegroup'),
   tm_cachegroup_caches_available: gauge('Caches available in CrStates.', 'cachegroup'),
@@ -82,7 +86,7 @@ export const METRICS = {
     'cachegroup',
   ),
   tm_cachegroup_certificate_expiry_timestamp_seconds: gauge(
-    'First expiry among the caches polled here over HTTPS, with that cache.',
+    'First expiry in the certificate chains of the caches polled here over HTTPS, with that cache.',
     'cache',
     'cachegroup',
   ),
@@ -219,7 +223,7 @@ export const CACHE_METRICS = {
   tm_cache_poll_duration_seconds: cacheGauge('Duration of the last health poll.'),
   tm_cache_service_duration_seconds: cacheGauge('Time of the service URL. Absent while polls fail.'),
   tm_cache_certificate_expiry_timestamp_seconds: cacheGauge(
-    'Expiry of the last valid certificate. Absent without HTTPS.',
+    'First expiry in the last valid certificate chain. Absent without HTTPS.',
   ),
 } as const satisfies Readonly<Record<string, DeclaredMetric>>;
 

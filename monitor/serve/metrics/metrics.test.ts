@@ -356,7 +356,8 @@ describe('the declared metrics', () => {
       hold: { reason: 'errors', untilMs: NOW_MS, count: 1 },
       outlier: { share: 0.5, typicalShare: 0 },
     });
-    const text = await textOfAll(registryOf(() => ({ ...monitor, marksOf }), true));
+    const certificateExpiries = [{ labels: { certificate: 'https' }, value: 1 }];
+    const text = await textOfAll(registryOf(() => ({ ...monitor, marksOf, certificateExpiries }), true));
     for (const [name, { type, labels, help }] of Object.entries({ ...METRICS, ...CACHE_METRICS })) {
       assert.ok(text.includes(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`), name);
       const lines = linesOf(text, name);

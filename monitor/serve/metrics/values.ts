@@ -72,6 +72,8 @@ export interface MonitorState {
   readonly ready: boolean;
   readonly errors: number;
   readonly events: number;
+  /** From `OwnCertificates`. Default: none. */
+  readonly certificateExpiries?: readonly MetricValue[];
   /** All caches with a state. */
   readonly caches: readonly CacheState[];
   /** Returns the verdict in CrStates. */
@@ -174,6 +176,7 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_ready: flag(monitor.ready),
     tm_errors_total: one(monitor.errors),
     tm_events_total: one(monitor.events),
+    tm_certificate_expiry_timestamp_seconds: monitor.certificateExpiries ?? [],
 
     tm_cachegroup_caches: perCachegroup(({ caches }) => caches),
     tm_cachegroup_caches_available: perCachegroup(({ available }) => available),
