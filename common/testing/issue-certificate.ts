@@ -1,5 +1,12 @@
 /** Issues certificates within the process, so that the quick tests need no `openssl`. */
-import { createHash, generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
+import {
+  createHash,
+  createPublicKey,
+  generateKeyPairSync,
+  randomBytes,
+  sign,
+  X509Certificate,
+} from 'node:crypto';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as x509 from '@peculiar/asn1-x509';
 
@@ -20,6 +27,8 @@ export interface CertificateOptions {
   readonly usage?: 'clientAuth' | 'serverAuth';
   /** -1 gives a certificate that has expired. */
   readonly days?: number;
+  /** An existing key in PEM, to renew or cross-sign its certificate. */
+  readonly key?: string;
 }
 
 const ECDSA_WITH_SHA256 = new x509.AlgorithmIdentifier({ algorithm: '1.2.840.10045.4.3.2' });
@@ -28,12 +37,8 @@ const USAGES = { clientAuth: x509.id_kp_clientAuth, serverAuth: x509.id_kp_serve
 
 /** Creates a P-256 key, and a certificate for it that is valid from now on. */
 export function issueCertificate(options: CertificateOptions): KeyPair {
-  const { subject, issuer, days = 30 } = options;
-  const { publicKey, privateKey: key } = generateKeyPairSync('ec', {
-    namedCurve: 'P-256',
-    publicKeyEncoding: { type: 'spki', format: 'der' },
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-  });
+  const { subject, issuer, days = 30, key = newKey() } = options;
+  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' });
   const own = {
     subject: parseSubject(subject),
     subjectPublicKeyInfo: AsnConvert.parse(publicKey, x509.SubjectPublicKeyInfo),
@@ -66,6 +71,13 @@ export function issueCertificate(options: CertificateOptions): KeyPair {
   });
   return { cert: new X509Certificate(Buffer.from(AsnConvert.serialize(certificate))).toString(), key };
 }
+
+const newKey = (): string =>
+  generateKeyPairSync('ec', {
+    namedCurve: 'P-256',
+    publicKeyEncoding: { type: 'spki', format: 'der' },
+    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+  }).privateKey;
 
 function parseSubject(subject: string): x509.Name {
   const parts = [...subject.matchAll(/\/(\w+)=([^/]*)/g)].map(([, name = '', utf8String = '']) => {

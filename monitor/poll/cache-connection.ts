@@ -5,6 +5,7 @@ import {
   connect as connectTls,
   type PeerCertificate,
   type SecureContext,
+  type TLSSocket,
   type ConnectionOptions as TlsOptions,
 } from 'node:tls';
 import { isConnectionDropped } from '../../common/http/connections.ts';
@@ -13,6 +14,7 @@ import { trustContext } from '../../common/http/trust.ts';
 import { inNextIteration } from '../../common/slicer.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, cacheBodies } from './body-budget.ts';
+import { chainEndMs } from './chain-end.ts';
 import type { CloseHints } from './close-hints.ts';
 import type { EventLoopStalls } from './event-loop-stalls.ts';
 import { Exchange, type ExchangeConnection, type Expectations } from './exchange.ts';
@@ -106,7 +108,7 @@ export class CacheConnection implements ExchangeConnection {
   readonly timers: Timers;
   readonly stalls: EventLoopStalls | undefined;
   readonly budget: BodyBudget;
-  /** The end of the server's certificate at the last full handshake, in ms since the epoch. */
+  /** The end of the server's certificate chain at the last full handshake, in ms since the epoch. */
   certificateEndMs: number | undefined;
   #certificateReadMs = 0;
   readonly #options: ConnectionOptions;
@@ -260,18 +262,19 @@ export class CacheConnection implements ExchangeConnection {
     const name = fqdn === '' ? target.host : fqdn;
     const saved = this.#tls;
     this.#tls = null;
-    return connectTls({
+    const socket: TLSSocket = connectTls({
       ...target,
       ALPNProtocols: ['http/1.1'],
       ...(isIP(name) === 0 ? { servername: name } : {}),
       secureContext: context,
       checkServerIdentity: (_, certificate) => {
-        this.certificateEndMs = Date.parse(certificate.valid_to) || undefined;
+        this.certificateEndMs = chainEndMs(socket, context) || undefined;
         this.#certificateReadMs = this.timers.now();
         return isIssuedTo(target.host, certificate) ? undefined : checkServerIdentity(name, certificate);
       },
       ...(saved !== null && saved.context === context ? { session: saved.session } : {}),
-    }).on('session', (session) => {
+    });
+    return socket.on('session', (session) => {
       this.#tls = { session, context };
     });
   }

@@ -19,7 +19,7 @@ export type FetchOutcome =
       readonly pathMs?: number | undefined;
       /** Set if the service URL was requested too. */
       readonly service?: ServiceTime | undefined;
-      /** The end of the server's certificate, in ms since the epoch. With a service URL, the earlier of both. */
+      /** The end of the server's certificate chain, in ms since the epoch. With a service URL, the earlier of both. */
       readonly certificateEndMs?: number | undefined;
       /** The duration of the TCP handshake, if the connection is new. */
       readonly handshakeMs?: number | undefined;
