@@ -8,6 +8,12 @@ export function nullIfMissing(error: unknown): null {
   throw error;
 }
 
+/** Returns true if the disk is read-only, full or broken. That can pass, unlike a mistake in a path. */
+export const isDiskProblem = (error: unknown): boolean => /^(EROFS|ENOSPC|EDQUOT|EIO)$/.test(codeOf(error));
+
+/** The pause before a failed write is tried again. */
+export const WRITE_RETRY_MS = 5000;
+
 /** Lets `write` create `temporary`, and renames that to `file`. A failure leaves no temporary file. */
 export async function writeAtomically(
   file: string,

@@ -5,8 +5,7 @@ import { isMountedAlone } from '../common/snapshot/cdn-file/file-on-disk.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
 import { withoutCredentials } from '../common/url-credentials.ts';
 import { asksForCheck, parseArguments } from './config/arguments.ts';
-import { createDataFolder } from './config/data-folder.ts';
-import { useSnapshotSeed } from './config/feed-settings.ts';
+import { createDataFolderLater, prepareDataFolder } from './config/data-folder.ts';
 import { readCdnFile } from './config/open-cdn-file.ts';
 import { hasSnapshot, readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';
 import { cdnFileName, hasSource, type Settings } from './config/settings.ts';
@@ -64,9 +63,13 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   if (asksForCheck(args)) return checkAndExit(args);
   const files = parseArguments(args);
   const settings = await readStartSettings(files, process.env);
-  if (files.data !== undefined) await createDataFolder(files.data);
+  const dataWarning = files.data === undefined ? null : await prepareDataFolder(files.data);
   tuneV8(settings.monitor.statPolling);
   const logs = openLogs(settings);
+  if (files.data !== undefined && dataWarning !== null) {
+    logs.for('config').warning(dataWarning);
+    createDataFolderLater(files.data);
+  }
   logUnknownKeys(settings, logs.for('config'));
   if (!hasSource(settings.ops))
     logs
@@ -89,7 +92,7 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   const monitor = new TrafficMonitor(settings, identity, logs);
   process.on('uncaughtException', (error) => monitor.reportUnexpected(error));
   process.on('unhandledRejection', (reason) => monitor.reportUnexpected(reason));
-  const started = useSnapshotSeed(settings.monitor, logs.for('config')).then(() => monitor.start());
+  const started = monitor.start();
   const reloader = new ConfigReloader({ monitor, logs, files, environment: process.env, settings }, started);
   process.on('SIGHUP', () => reloader.reload());
   process.on('SIGUSR1', () => monitor.reopenLogs());

@@ -51,13 +51,12 @@ describe('SIGHUP before the monitor runs', { concurrency: 2 }, () => {
   it('takes effect when it runs', async (t) => {
     const folder = await MonitorFolder.create(t, null);
     const log = join(folder.path, 'info.log');
-    const held = new HeldFile(join(folder.path, 'crconfig.json.gz'));
-    folder.write({ monitor: { snapshot_seed_dir: folder.path } });
+    const held = new HeldFile(join(folder.path, 'tmconfig.backup.holds'));
     const child = folder.start(t);
     await held.read();
     folder.write({ monitor: { log_location_info: log } });
     child.signal('SIGHUP');
-    held.write('no snapshot');
+    held.write('no holds');
     const isReloaded = () => existsSync(log) && /reloaded both config files/.test(readFileSync(log, 'utf8'));
     await until('it has reloaded', () => !child.running || isReloaded());
     assert.ok(child.running);
@@ -66,11 +65,10 @@ describe('SIGHUP before the monitor runs', { concurrency: 2 }, () => {
 
 it('SIGTERM before the monitor runs stops it immediately', async (t) => {
   const folder = await MonitorFolder.create(t, null);
-  const held = new HeldFile(join(folder.path, 'crconfig.json.gz'));
-  folder.write({ monitor: { snapshot_seed_dir: folder.path } });
+  const held = new HeldFile(join(folder.path, 'tmconfig.backup.holds'));
   const child = folder.start(t);
   await held.read();
   child.signal('SIGTERM');
-  held.write('no snapshot');
+  held.write('no holds');
   assert.deepEqual(await child.ended, { code: 0, signal: null });
 });

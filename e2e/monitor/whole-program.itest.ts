@@ -270,6 +270,12 @@ describe('a starting monitor', { concurrency: 2 }, () => {
     folder.write({ monitor: { snapshot_seed_dir: folder.path, traffic_ops_min_retry_interval_ms: 10 } });
     await folder.untilOpen(folder.start(t));
     assert.equal((await folder.get('/publish/CrConfig')).text, readFileSync(fileOf('crconfig'), 'utf8'));
+
+    // It does so even if it cannot write the backup files.
+    const unwritable = await MonitorFolder.create(t, cdn);
+    const paths = Object.fromEntries(backups.map((name) => [`${name}_backup_file`, `/dev/null/${name}`]));
+    unwritable.write({ monitor: { snapshot_seed_dir: folder.path, ...paths } });
+    await unwritable.untilOpen(unwritable.start(t));
   });
 });
 

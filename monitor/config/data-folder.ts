@@ -1,7 +1,8 @@
 /** `--data FOLDER`: one place for all that a monitor keeps across a restart. */
-import { access, constants, mkdir } from 'node:fs/promises';
+import { access, constants, mkdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf } from '../../common/log.ts';
+import { isDiskProblem, nullIfMissing, WRITE_RETRY_MS } from '../../common/files.ts';
+import { codeOf, messageOf } from '../../common/log.ts';
 import type { MonitorSettings } from './settings.ts';
 
 /** The history, the holds and the addresses of caches are saved beside these files. */
@@ -12,15 +13,48 @@ export const backupFilesIn = (
   tmConfigBackupFile: path.join(folder, 'tmconfig.backup'),
 });
 
-export const dataFolderProblem = (folder: string, cause: string): string =>
-  `--data ${folder} cannot be used: ${cause}; name a folder in which the monitor's user may write`;
-
-/** Only its owner may enter a new folder, because the backup files may have passwords. @throws Error */
-export async function createDataFolder(folder: string): Promise<void> {
+/**
+ * Creates the folder, or with `isTrial` only checks that it could. Returns a warning if the monitor has to run
+ * without writing there, otherwise null.
+ *
+ * @throws Error if the path is a mistake
+ */
+export async function prepareDataFolder(folder: string, isTrial = false): Promise<string | null> {
   try {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    await access(folder, constants.W_OK | constants.X_OK);
+    await prepare(path.resolve(folder), isTrial);
+    return null;
   } catch (error) {
-    throw new Error(dataFolderProblem(folder, messageOf(error)), { cause: error });
+    // A folder with a backup file was writable once, so its path is right.
+    const wasUsed = await access(backupFilesIn(folder).tmConfigBackupFile).then(
+      () => true,
+      () => false,
+    );
+    if (wasUsed || isDiskProblem(error))
+      return `--data ${folder} cannot be written: ${messageOf(error)}; the monitor runs, and saves its files once it can; make the folder writable, or free space there`;
+    throw new Error(
+      `--data ${folder} cannot be used: ${messageOf(error)}; name a folder in which the monitor's user may write`,
+      { cause: error },
+    );
   }
+}
+
+/** Creates the folder as soon as the disk allows it. Call it after a warning from `prepareDataFolder`. */
+export function createDataFolderLater(folder: string): void {
+  const retry = () => prepare(path.resolve(folder), false).catch(() => createDataFolderLater(folder));
+  setTimeout(retry, WRITE_RETRY_MS).unref();
+}
+
+/** Goes level by level, because a recursive `mkdir` reports a read-only disk as a missing file. */
+async function prepare(folder: string, isTrial: boolean): Promise<void> {
+  const found = await stat(folder).catch(nullIfMissing);
+  if (found === null) {
+    await prepare(path.dirname(folder), isTrial);
+    if (isTrial) return;
+    // Only its owner may enter it, because the backup files may have passwords.
+    await mkdir(folder, { mode: 0o700 }).catch((error: unknown) => {
+      // Another monitor may have created it in the meantime.
+      if (codeOf(error) !== 'EEXIST') throw error;
+    });
+  } else if (!found.isDirectory()) throw new Error('it is not a folder');
+  await access(folder, constants.W_OK | constants.X_OK);
 }

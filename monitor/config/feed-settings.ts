@@ -1,5 +1,5 @@
 import { type Log, messageOf } from '../../common/log.ts';
-import { BackupFiles } from '../../common/snapshot/feed/backup-files.ts';
+import { type BackupDocuments, BackupFiles } from '../../common/snapshot/feed/backup-files.ts';
 import type { TrafficOpsFeedOptions } from '../../common/snapshot/feed/feed.ts';
 import { seedBackupFiles } from '../../common/snapshot/feed/snapshot-seed.ts';
 import { openCdnFile } from './open-cdn-file.ts';
@@ -49,6 +49,7 @@ const hasRecord = ({ monitor, ops }: Settings): boolean =>
  * Creates backup files from `snapshot_seed_dir` if needed. If that fails, the monitor still starts.
  *
  * @param backups replaces the backup files of the settings
+ * @returns the seed if it is needed but cannot be written, otherwise null
  */
 export async function useSnapshotSeed(
   settings: Pick<
@@ -57,16 +58,17 @@ export async function useSnapshotSeed(
   >,
   log: Log,
   backups?: BackupFiles,
-): Promise<void> {
+): Promise<BackupDocuments | null> {
   const { snapshotSeedDir, crConfigBackupFile: crConfig, tmConfigBackupFile: monitoring } = settings;
-  if (snapshotSeedDir === null) return;
+  if (snapshotSeedDir === null) return null;
   if (crConfig === '' || monitoring === '') {
     log.warning('snapshot_seed_dir is ignored: it needs both tmconfig_backup_file and crconfig_backup_file');
-    return;
+    return null;
   }
   try {
     const files = backups ?? new BackupFiles({ crConfig, monitoring });
     const outcome = await seedBackupFiles(snapshotSeedDir, files, settings.cachePollingProtocol);
+    if (outcome.kind === 'unwritten') return outcome.seed;
     if (outcome.kind === 'used') {
       const date = new Date(outcome.date * 1000).toISOString();
       log.info(`created backup files from the snapshot of ${date} in ${snapshotSeedDir}`);
@@ -74,4 +76,5 @@ export async function useSnapshotSeed(
   } catch (error) {
     log.warning(`${messageOf(error)}; the backup files stay as they are`);
   }
+  return null;
 }

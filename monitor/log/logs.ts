@@ -1,10 +1,11 @@
-import { closeSync, constants, openSync } from 'node:fs';
+import { closeSync, constants, openSync, write } from 'node:fs';
 import { resolve } from 'node:path';
+import { isDiskProblem } from '../../common/files.ts';
 import { type Level, type Log, messageOf } from '../../common/log.ts';
 import type { LogLocation } from '../config/key-kinds.ts';
 import type { LogFormat, LogName } from '../config/settings.ts';
 import { LINE_FORMATS, type LineFormat } from './lines.ts';
-import { Sink } from './sink.ts';
+import { Sink, type SinkOptions } from './sink.ts';
 
 /** All logs of the process. Only `reopen` throws. */
 export interface MonitorLogs {
@@ -54,7 +55,8 @@ export interface LogsOptions {
 const CLOSE_DEADLINE_MS = 2000;
 
 /**
- * Opens the logs. Logs with the same path share one file. A log that is off costs nothing.
+ * Opens the logs. Logs with the same path share one file. A log that is off costs nothing. A file on a read-only or
+ * full disk is opened once that is possible.
  *
  * @throws {Error} if a file cannot be opened, naming the log and its path
  */
@@ -66,12 +68,14 @@ class OpenLogs implements MonitorLogs {
   readonly #now: () => number;
   #format: LogFormat;
   #sinks: ReadonlyMap<LogName, Sink>;
+  #locations: LogLocations;
   readonly #closing = new Set<Promise<void>>();
 
   constructor(locations: LogLocations, options: LogsOptions) {
     this.#options = options;
     this.#now = options.now ?? Date.now;
     this.#format = options.format ?? 'text';
+    this.#locations = locations;
     this.#sinks = this.#open(locations);
   }
 
@@ -107,6 +111,7 @@ class OpenLogs implements MonitorLogs {
   reopen(locations: LogLocations, format = this.#format): void {
     const old = this.#sinks;
     this.#sinks = this.#open(locations);
+    this.#locations = locations;
     this.#format = format;
     this.#retire(old);
   }
@@ -129,7 +134,7 @@ class OpenLogs implements MonitorLogs {
 
   #open(locations: LogLocations): ReadonlyMap<LogName, Sink> {
     const sinks = new Map<LogName, Sink>();
-    for (const target of openTargets(locations)) {
+    for (const target of openTargets(locations, this.#locations)) {
       const sink = this.#sinkOf(target);
       for (const name of target.logs) sinks.set(name, sink);
     }
@@ -145,10 +150,13 @@ class OpenLogs implements MonitorLogs {
       ...(limitBytes === undefined ? {} : { limitBytes }),
       ...(retryMs === undefined ? {} : { retryMs }),
       onDropped: (lines) => onDropped(location, lines),
-      onFailure: (error) =>
-        this.for('log').error(
-          `cannot write to the ${what}: ${error.message}; its lines are kept and written later; if too many queue up, the newest are dropped`,
-        ),
+      onFailure: (error) => {
+        const message = `cannot write to the ${what}: ${error.message}; its lines are kept and written later; if too many queue up, the newest are dropped`;
+        this.for('log').error(message);
+        // The error log cannot show its own failure. If stderr fails too, there is no place left.
+        if (closesFd && logs.includes('error'))
+          write(2, `${this.lines.levelled('error', 'log', this.#now(), message)}\n`, () => {});
+      },
       onDrained: (lost) =>
         this.for('log').warning(
           `lost ${lost} lines of the ${what}: it could not be written, and too many lines waited`,
@@ -169,7 +177,7 @@ async function closeAll(sinks: ReadonlyMap<LogName, Sink>, deadlineMs: number): 
 interface Target {
   /** `stdout`, `stderr` or a path. */
   readonly location: string;
-  readonly fd: number;
+  readonly fd: SinkOptions['fd'];
   readonly closesFd: boolean;
   readonly logs: readonly LogName[];
 }
@@ -181,15 +189,17 @@ const MODE = 0o644;
 /**
  * Opens each distinct location once.
  *
+ * @param inUse only these files may wait for their disk. A reload refuses a new path that does not work.
  * @throws {Error} if a file cannot be opened, naming the log and its path; the other files are closed again
  */
-function openTargets(locations: Readonly<Record<LogName, LogLocation>>): Target[] {
+function openTargets(locations: LogLocations, inUse: LogLocations): Target[] {
+  const mayWait = new Set(Array.from(placesOf(inUse), ({ path }) => path));
   const opened: Target[] = [];
   try {
-    for (const place of placesOf(locations)) opened.push(open(place));
+    for (const place of placesOf(locations)) opened.push(open(place, mayWait.has(place.path)));
     return opened;
   } catch (error) {
-    for (const { fd, closesFd } of opened) if (closesFd) closeSync(fd);
+    for (const { fd, closesFd } of opened) if (closesFd && typeof fd === 'number') closeSync(fd);
     throw error;
   }
 }
@@ -216,11 +226,13 @@ function placesOf(locations: Readonly<Record<LogName, LogLocation>>): Iterable<P
 
 const LOG_NAMES: readonly LogName[] = ['error', 'warning', 'info', 'debug', 'event', 'access'];
 
-function open({ to, path, logs }: Place): Target {
+function open({ to, path, logs }: Place, mayWait: boolean): Target {
   if (to !== 'file') return { location: to, fd: to === 'stdout' ? 1 : 2, closesFd: false, logs };
+  const openFile = (): number => openSync(path, APPEND, MODE);
   try {
-    return { location: path, fd: openSync(path, APPEND, MODE), closesFd: true, logs };
+    return { location: path, fd: openFile(), closesFd: true, logs };
   } catch (error) {
+    if (mayWait && isDiskProblem(error)) return { location: path, fd: openFile, closesFd: true, logs };
     const reason = messageOf(error);
     throw new Error(`cannot open ${path} for the ${logs.join(' and ')} log: ${reason}`, { cause: error });
   }

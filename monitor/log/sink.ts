@@ -2,8 +2,8 @@ import { close as closeFile, write } from 'node:fs';
 import { promisify } from 'node:util';
 
 export interface SinkOptions {
-  /** Open for appending. */
-  readonly fd: number;
+  /** Open for appending. A function opens the file, and is retried like a write if it throws. */
+  readonly fd: number | (() => number);
   /** False for the process's own stdout and stderr. */
   readonly closesFd: boolean;
   /** The buffer size. Lines are dropped when it is full. */
@@ -34,6 +34,7 @@ const FULL_RETRY_MS = 20;
 export class Sink {
   readonly #options: SinkOptions;
   readonly #limitBytes: number;
+  #fd: SinkOptions['fd'];
   #lines: string[] = [];
   /** The bytes being written; empty while idle. */
   #batch: Buffer = Buffer.alloc(0);
@@ -49,6 +50,7 @@ export class Sink {
 
   constructor(options: SinkOptions) {
     this.#options = options;
+    this.#fd = options.fd;
     this.#limitBytes = options.limitBytes ?? LIMIT_BYTES;
   }
 
@@ -84,7 +86,8 @@ export class Sink {
   /** A removed file uses disk space until it is closed. */
   async #closeFile(): Promise<void> {
     // A network file system may report only now that it is full.
-    if (this.#options.closesFd) await promisify(closeFile)(this.#options.fd).catch(this.#options.onFailure);
+    if (this.#options.closesFd && typeof this.#fd === 'number')
+      await promisify(closeFile)(this.#fd).catch(this.#options.onFailure);
   }
 
   #waitUntilIdle(deadlineMs: number): Promise<boolean> {
@@ -108,8 +111,14 @@ export class Sink {
   }
 
   #writeBatch(): void {
+    try {
+      if (typeof this.#fd !== 'number') this.#fd = this.#fd();
+    } catch (error) {
+      this.#failed(error as Error);
+      return;
+    }
     this.#isWriting = true;
-    write(this.#options.fd, this.#batch, 0, this.#batch.length, null, (error, written) => {
+    write(this.#fd, this.#batch, 0, this.#batch.length, null, (error, written) => {
       this.#isWriting = false;
       if (this.#isClosed) void this.#closeFile();
       else if (error !== null) this.#failed(error);

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { replaceFile } from '../../common/files.ts';
+import { replaceFile, WRITE_RETRY_MS } from '../../common/files.ts';
 import { Fields } from '../../common/json/fields.ts';
 import { codeOf, type Log, messageOf } from '../../common/log.ts';
 
@@ -16,9 +16,11 @@ export interface SideFileOptions {
 /** A list that is saved beside the backup of the monitoring config, to outlast a restart. */
 export class SideFile {
   readonly #options: SideFileOptions;
-  /** An empty list creates no file. */
-  #saved: string;
-  #hasWarned = false;
+  /** The file's content, or null after a failed write. An empty list creates no file. */
+  #saved: string | null;
+  #wanted = '';
+  #writing = Promise.resolve();
+  #retry: NodeJS.Timeout | undefined;
 
   constructor(options: SideFileOptions) {
     this.#options = options;
@@ -41,20 +43,31 @@ export class SideFile {
     }
   }
 
-  /** Writes the file if the items have changed. Calls must not overlap. */
-  async write(items: readonly object[]): Promise<void> {
-    const [file, text, { name, log, unwritten }] = [this.#path, this.#textOf(items), this.#options];
+  /** Writes the file if the items have changed. After a failure it warns once, and keeps trying by itself. */
+  write(items: readonly object[]): Promise<void> {
+    this.#wanted = this.#textOf(items);
+    return this.#queueWrite();
+  }
+
+  #queueWrite(): Promise<void> {
+    this.#writing = this.#writing.then(() => this.#writeWanted());
+    return this.#writing;
+  }
+
+  async #writeWanted(): Promise<void> {
+    const [file, text, { name, log, unwritten }] = [this.#path, this.#wanted, this.#options];
+    clearTimeout(this.#retry);
     if (file === null || text === this.#saved) return;
-    this.#saved = text;
     try {
       await replaceFile(file, Buffer.from(text));
-      this.#hasWarned = false;
+      this.#saved = text;
     } catch (error) {
-      if (!this.#hasWarned)
+      if (this.#saved !== null)
         log.warning(
-          `cannot write the ${name} to ${file}: ${messageOf(error)}; ${unwritten}; make the folder writable`,
+          `cannot write the ${name} to ${file}: ${messageOf(error)}; ${unwritten}; make the folder writable, or free space there`,
         );
-      this.#hasWarned = true;
+      this.#saved = null;
+      this.#retry = setTimeout(() => this.#queueWrite(), WRITE_RETRY_MS).unref();
     }
   }
 

@@ -14,8 +14,8 @@ const START_MS = 120_000;
 
 const MAIN = join(import.meta.dirname, '..', 'main.ts');
 
-/** Node.js, and the file that it starts. */
-export type Program = readonly [node: string, main: string];
+/** Node.js, the file that it starts, and a command that replaces itself with them. */
+export type Program = readonly [node: string, main: string, wrapper?: readonly string[]];
 
 export interface Ended {
   readonly code: number | null;
@@ -30,8 +30,12 @@ export class MonitorChild {
   readonly #child: ChildProcess;
   #end: Ended | null = null;
 
-  constructor(t: TestContext, args: readonly string[], [node, main]: Program = [process.execPath, MAIN]) {
-    this.#child = spawnMonitor(main, args, { node, output: 'pipe' });
+  constructor(
+    t: TestContext,
+    args: readonly string[],
+    [node, main, wrapper = []]: Program = [process.execPath, MAIN],
+  ) {
+    this.#child = spawnMonitor(main, args, { node, wrapper, output: 'pipe' });
     this.#child.stdout?.on('data', (chunk: Buffer) => {
       this.stdout += chunk.toString();
     });

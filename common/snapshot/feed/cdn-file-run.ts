@@ -77,6 +77,7 @@ export class CdnFileRun {
         state.setbacks.reject({ kind: 'refused', dateMs, reason: problem, untilMs: null }, null, nowMs);
       }
       await this.#intake.useBackups();
+      await this.#intake.retryBackups();
       this.#report.fileNotUsed(problem, state.accepted?.snapshot);
     }
     // A bad file is a refused snapshot, not an outage.

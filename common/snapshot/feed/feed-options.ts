@@ -27,7 +27,7 @@ export interface TrafficOpsFeedOptions {
    * Returns the snapshot to start with, or null. It counts as accepted now, so nothing older replaces it.
    * Called once, so that the caller need not keep the snapshot.
    */
-  readonly loadSeed?: () => BackupDocuments | null;
+  readonly loadSeed?: () => BackupDocuments | null | Promise<BackupDocuments | null>;
   /**
    * Start from the backup files if they exist, because something else keeps them up to date. The first
    * snapshot from Traffic Ops must then be no older and must not lack many caches. By default they are only

@@ -103,13 +103,14 @@ export class FeedReport {
   }
 
   backupNotWritten(problem: string): void {
-    if (!this.#admit('backup-write', problem)) return;
-    const effect = 'the snapshot is in force, but a restart has no copy to fall back on';
-    this.#log.error(`${problem}; ${effect}; retrying on the next poll`);
+    const effect = 'the snapshot is in force, but a restart has no current copy to fall back on';
+    this.#log.error(
+      `${problem}; ${effect}; retrying on each poll; make the folder writable, or free space there`,
+    );
   }
 
-  backupWritten(): void {
-    this.#throttle.reset('backup-write');
+  backupWrittenAgain(): void {
+    this.#log.info('the backup files are up to date again');
   }
 
   backupNotUsed(problem: string): void {

@@ -242,6 +242,7 @@ export class FeedRun {
   async #sleep(problem: string | undefined, delayMs: number, signal = this.#signal): Promise<void> {
     if (problem !== undefined) {
       this.#report.trafficOpsFailed(problem, this.#state.accepted?.snapshot, delayMs);
+      await this.#intake.retryBackups();
     }
     await this.#clock.sleep(delayMs, signal);
   }

@@ -61,6 +61,8 @@ export class FeedState {
   /** The last valid text of the CDN file, by which a file that breaks off is recognized. */
   validFileText = '';
   isFileMissing = false;
+  /** True while the backup files lack the snapshot in force, because they could not be written. */
+  areBackupsBehind = false;
   /** This monitor's CDN according to Traffic Ops. */
   confirmedCdn: CdnName | undefined;
   /** The logged-in client, if any. It may still use the previous credentials. */

@@ -241,19 +241,30 @@ export class SnapshotIntake {
   }
 
   async #saveBackups(crConfig: GzippedDocument, monitoring: GzippedDocument): Promise<void> {
+    const state = this.#state;
     try {
       await this.#backups?.save({ crConfig, monitoring });
-      this.#report.backupWritten();
+      if (state.areBackupsBehind) this.#report.backupWrittenAgain();
+      state.areBackupsBehind = false;
     } catch (error) {
-      this.#report.backupNotWritten(messageOf(error));
+      if (!state.areBackupsBehind) this.#report.backupNotWritten(messageOf(error));
+      state.areBackupsBehind = true;
     }
   }
 
+  /** Repeats a failed write of the backup files. Call it after a failed poll; a good one writes them anyway. */
+  async retryBackups(): Promise<void> {
+    const { accepted, areBackupsBehind } = this.#state;
+    if (accepted !== undefined && areBackupsBehind)
+      await this.#saveBackups(accepted.snapshot.crConfig.document, accepted.monitoringDocument);
+  }
+
   async useSeed(): Promise<void> {
-    const seed = this.#state.accepted === undefined ? this.#options.loadSeed?.() : null;
+    const seed = this.#state.accepted === undefined ? await this.#options.loadSeed?.() : null;
     if (seed === null || seed === undefined) return;
     try {
       await this.#acceptCopy(seed);
+      await this.#saveBackups(seed.crConfig.document, seed.monitoringDocument);
     } catch (error) {
       this.#report.backupNotUsed(messageOf(error));
     }

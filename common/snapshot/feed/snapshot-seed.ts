@@ -8,7 +8,7 @@ import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { pollChanges } from '../guards/poll-changes.ts';
 import { lostPolls, RECENT_BACKUP_MS } from '../guards/shrink-guard.ts';
 import type { PollingProtocol } from '../polling-protocols.ts';
-import { type BackupFiles, decodeBackup } from './backup-files.ts';
+import { type BackupDocuments, type BackupFiles, decodeBackup } from './backup-files.ts';
 
 /** The snapshot that the operator keeps for monitors. Each document is a gzip file, whole or in pieces. */
 export const SEED_FILES = { monitoring: 'tmconfig.json.gz', crConfig: 'crconfig.json.gz' } as const;
@@ -16,6 +16,8 @@ export const SEED_FILES = { monitoring: 'tmconfig.json.gz', crConfig: 'crconfig.
 export type SeedOutcome =
   /** The seed was written to the backup files. `date` is the snapshot's, in seconds since 1970. */
   | { readonly kind: 'used'; readonly date: number }
+  /** The seed is needed, but the backup files cannot be written. */
+  | { readonly kind: 'unwritten'; readonly seed: BackupDocuments }
   /** The backup files are equally new or newer. */
   | { readonly kind: 'not needed' }
   | { readonly kind: 'none' };
@@ -57,8 +59,11 @@ export async function seedBackupFiles(
   const isUntried =
     recent !== null && (lostPolls(recent, seed, protocol) ?? pollChanges(recent, seed)) !== null;
   if (isUntried) return { kind: 'not needed' };
-  await backups.save({ crConfig, monitoring });
-  return { kind: 'used', date };
+  return backups.save({ crConfig, monitoring }).then(
+    () => ({ kind: 'used', date }),
+    // The feed starts from this seed, tries the write again, and logs the error.
+    () => ({ kind: 'unwritten', seed }),
+  );
 }
 
 /** Returns null if the document is missing. Pieces from two different snapshots fail the gzip checksum. */

@@ -1,9 +1,9 @@
 /** Checks the files and folders that the settings name. Nothing is opened for writing. */
 import { access, constants, readlink, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { nullIfMissing } from '../../../common/files.ts';
+import { isDiskProblem, nullIfMissing } from '../../../common/files.ts';
 import { messageOf } from '../../../common/log.ts';
-import { dataFolderProblem } from '../../config/data-folder.ts';
+import { prepareDataFolder } from '../../config/data-folder.ts';
 import type { MonitorSettings, OpsSettings } from '../../config/settings.ts';
 import { readStaticPages } from '../../serve/http/static-pages.ts';
 import type { Report } from './report.ts';
@@ -16,14 +16,15 @@ export async function checkMonitorLocations(
 ): Promise<void> {
   for (const [name, location] of Object.entries(settings.logs)) {
     if (location.to !== 'file') continue;
-    const problem = await problemOf(() => assertAppendable(path.resolve(location.path)));
-    if (problem === null) continue;
-    const what = `"log_location_${name}" ${location.path} cannot be opened: ${problem}`;
-    report.fail('files', `${what}; create its folder, and let the monitor's user write there`);
+    await assertAppendable(path.resolve(location.path)).catch((error: unknown) => {
+      const what = `"log_location_${name}" ${location.path} cannot be opened: ${messageOf(error)}`;
+      if (isDiskProblem(error))
+        report.warn(`${what}; the monitor runs, and writes the log once it can; make its disk writable`);
+      else report.fail('files', `${what}; create its folder, and let the monitor's user write there`);
+    });
   }
-  const dataProblem = data === undefined ? null : await problemOf(() => assertFolder(path.resolve(data)));
-  if (dataProblem !== null) report.fail('files', dataFolderProblem(`${data}`, dataProblem));
   if (data === undefined) await checkBackupFiles(settings, report);
+  else await checkDataFolder(data, report);
   await readStaticPages(settings.staticFileDir, (message) => report.warn(message));
   const socket = settings.statsdMdmSocket;
   const problem = socket === null ? null : await problemOf(() => access(socket, constants.W_OK));
@@ -35,6 +36,15 @@ export async function checkMonitorLocations(
 export async function checkCredentialsDir({ credentialsDir }: OpsSettings, report: Report): Promise<void> {
   const problem = credentialsDir === '' ? null : await problemOf(() => access(credentialsDir));
   if (problem !== null) report.warn(`"credentialsDir" is ignored: ${problem}; correct the path`);
+}
+
+async function checkDataFolder(folder: string, report: Report): Promise<void> {
+  try {
+    const warning = await prepareDataFolder(folder, true);
+    if (warning !== null) report.warn(warning);
+  } catch (error) {
+    report.fail('files', messageOf(error));
+  }
 }
 
 async function checkBackupFiles(settings: MonitorSettings, report: Report): Promise<void> {
@@ -70,14 +80,6 @@ async function assertReplaceable(file: string): Promise<void> {
   if (found.isCharacterDevice()) return access(file, constants.W_OK);
   if (!found.isFile()) throw new Error('it exists, but is not a regular file');
   return assertCreatable(await realpath(file)).catch(() => access(file, constants.W_OK));
-}
-
-/** A start creates the folder and its parents. */
-async function assertFolder(folder: string): Promise<void> {
-  const found = await statIfPresent(folder);
-  if (found === null) return assertFolder(path.dirname(folder));
-  if (!found.isDirectory()) throw new Error('it is not a folder');
-  return access(folder, constants.W_OK | constants.X_OK);
 }
 
 const assertCreatable = (file: string): Promise<void> =>

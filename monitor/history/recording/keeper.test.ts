@@ -161,6 +161,18 @@ describe('the history file', () => {
     assert.match(warnings().join('\n'), /^.*not a regular file.*\n.*cannot write the history to .*$/);
     assert.deepEqual(readdirSync(join(backup, '..')), ['backup.history']);
   });
+
+  it('is written within 30 s after that becomes possible, without a further change', async (t) => {
+    const backup = backupIn(t);
+    mkdirSync(`${backup}.history`);
+    const { keeper } = await keeperOf(t, veteran(), backup);
+    await keeper.tick(0);
+    rmSync(`${backup}.history`, { recursive: true });
+    await keeper.tick(29_000);
+    assert.equal(existsSync(`${backup}.history`), false);
+    await keeper.tick(30_000);
+    assert.equal(existsSync(`${backup}.history`), true);
+  });
 });
 
 describe('other monitors', () => {

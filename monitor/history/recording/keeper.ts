@@ -18,7 +18,7 @@ import { readHistoryFile, writeHistoryFile } from './history-file.ts';
 const LOAD_WAIT_MS = 30_000;
 
 /** The file is written soon after a change, otherwise every five minutes, and at this average rate at most. */
-const SAVE_MS = { afterChange: 5000, always: 300_000 };
+const SAVE_MS = { afterChange: 5000, afterFailure: 30_000, always: 300_000 };
 const SAVE_BYTES_PER_MS = 100;
 
 /** The pauses between the rounds in which other monitors are asked, and the transfers in one round. */
@@ -112,8 +112,10 @@ export class HistoryKeeper {
         });
         await this.#asking;
       }
-    const { atMs, revision, bytes } = this.#saved;
-    const waitMs = SAVE_MS[revision === history.log.revision || isShortOfCpu() ? 'always' : 'afterChange'];
+    const { atMs, revision, bytes, hasFailed } = this.#saved;
+    const isBehind = hasFailed || revision !== history.log.revision;
+    const soonMs = hasFailed ? SAVE_MS.afterFailure : SAVE_MS.afterChange;
+    const waitMs = isBehind && !isShortOfCpu() ? soonMs : SAVE_MS.always;
     if (this.#saving === null && nowMs - atMs >= Math.max(waitMs, bytes / SAVE_BYTES_PER_MS))
       await this.#save(nowMs);
   }
@@ -182,8 +184,7 @@ export class HistoryKeeper {
             log.warning(
               `cannot write the history to ${file}: ${messageOf(error)}; it stays in memory, but after a restart only other monitors can pass it on; make the folder writable, or free space there`,
             );
-          // A full disk is not tried again with every change.
-          return { bytes: SAVE_MS.always * SAVE_BYTES_PER_MS, hasFailed: true };
+          return { bytes: this.#saved.bytes, hasFailed: true };
         },
       )
       .then((result) => {

@@ -1,0 +1,34 @@
+// Own process: it changes the user.
+import assert from 'node:assert/strict';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { prepareDataFolder } from './data-folder.ts';
+
+// Root may write into any folder.
+if (process.getuid?.() === 0) process.setuid?.(65_534);
+
+describe('the data folder', () => {
+  const root = mkdtempSync(join(tmpdir(), 'data-'));
+  after(() => rmSync(root, { recursive: true }));
+
+  it('is refused if it is a file, below a file, or a link to nothing', async () => {
+    writeFileSync(join(root, 'file'), '');
+    symlinkSync(join(root, 'nothing'), join(root, 'link'));
+    await assert.rejects(prepareDataFolder(join(root, 'file')), /file cannot be used: it is not a folder; /);
+    await assert.rejects(prepareDataFolder(join(root, 'file/below')), /below cannot be used: ENOTDIR/);
+    await assert.rejects(prepareDataFolder(join(root, 'link')), /link cannot be used: ENOENT/);
+  });
+
+  it('without write permission is refused, unless a monitor has used it before', async (t) => {
+    const [unused, used] = [join(root, 'unused'), join(root, 'used')];
+    mkdirSync(unused, 0o500);
+    assert.equal(await prepareDataFolder(used), null);
+    writeFileSync(join(used, 'tmconfig.backup'), '');
+    chmodSync(used, 0o500);
+    t.after(() => chmodSync(used, 0o700));
+    await assert.rejects(prepareDataFolder(unused), /unused cannot be used: EACCES/);
+    assert.match((await prepareDataFolder(used)) ?? '', /used cannot be written: EACCES.*the monitor runs/);
+  });
+});
