@@ -1,4 +1,5 @@
 import type { ConnectionOptions } from 'node:tls';
+import { tlsNameOption } from '../final-dot.ts';
 import { isConnectionDropped } from './connections.ts';
 import { hostNames, hostOf } from './host-names.ts';
 import { trustContext } from './trust.ts';
@@ -148,7 +149,11 @@ function newAgent(origin: string, options: HttpClientOptions): UndiciAgent {
     pipelining: 1,
     connect: {
       lookup: hostNames.lookup,
-      ...(origin.startsWith('https:') ? { ...options.tls, secureContext: trustContext(options.tls) } : {}),
+      ...(origin.startsWith('https:') && {
+        ...options.tls,
+        ...tlsNameOption(options.tls?.servername || hostOf(origin)),
+        secureContext: trustContext(options.tls),
+      }),
       ...withoutUndefined({ timeout: options.connectTimeoutMs }),
     },
     ...withoutUndefined({

@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import axios, { type AxiosResponse } from 'axios';
+import { tlsNameOption } from '../final-dot.ts';
 import { requestProblem } from '../http/connections.ts';
 import { hostNames } from '../http/host-names.ts';
 import { trustContext } from '../http/trust.ts';
@@ -204,8 +205,9 @@ function newAgent(url: string, { insecure, ca, clientCertificate, timeoutMs }: E
   const tls = insecure ? { cert, key } : { secureContext: trustContext({ ca, cert, key }) };
   // In a resumed TLS session the server does not ask for the certificate, which would look like a wrong setup.
   const sessions = clientCertificate === undefined ? {} : { maxCachedSessions: 0 };
+  const name = tlsNameOption(new URL(url).hostname);
   return keepRemoteAddresses(
-    new https.Agent({ rejectUnauthorized: !insecure, ...options, ...tls, ...sessions }),
+    new https.Agent({ rejectUnauthorized: !insecure, ...options, ...name, ...tls, ...sessions }),
   );
 }
 

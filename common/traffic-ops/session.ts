@@ -289,7 +289,7 @@ function validatorHeaders(validators: Validators | undefined): Record<string, st
   };
 }
 
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])$/;
+const LOOPBACK = /^(?:localhost\.?|127\.[\d.]+|\[::1\])$/;
 
 /**
  * Returns a warning, with the setting to change, if others on the network could read the Traffic Ops password

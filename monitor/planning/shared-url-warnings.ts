@@ -56,8 +56,13 @@ function requestsOf(probe: Probe, profile: Profile, fqdn: string): readonly Requ
 /** Caches that have the same address may be virtual hosts, so the `Host` header counts for them. */
 function requestOf(parameter: Request['parameter'], template: string, url: string, host: string): Request {
   const hasPlaceholder = template.includes('${hostname}');
-  return { parameter, hasPlaceholder, destination: hasPlaceholder ? `${url} ${host}` : url };
+  const server = withoutFinalDot(url);
+  const destination = hasPlaceholder ? `${server} ${withoutFinalDot(host.toLowerCase())}` : server;
+  return { parameter, hasPlaceholder, destination };
 }
+
+/** Takes a URL, or a host with or without a port. */
+const withoutFinalDot = (text: string): string => text.replace(/^((?:\w+:\/\/)?[\w.-]+)\.(?=[:/?#]|$)/, '$1');
 
 function warningOf({ parameter, hasPlaceholder, profile, names }: Finding): Warning {
   const scope = `this applies to ${counted([...names].sort())}`;

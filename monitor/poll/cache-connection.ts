@@ -8,6 +8,7 @@ import {
   type TLSSocket,
   type ConnectionOptions as TlsOptions,
 } from 'node:tls';
+import { tlsNameOption } from '../../common/final-dot.ts';
 import { isConnectionDropped } from '../../common/http/connections.ts';
 import { hostNames, hostOf } from '../../common/http/host-names.ts';
 import { trustContext } from '../../common/http/trust.ts';
@@ -265,7 +266,7 @@ export class CacheConnection implements ExchangeConnection {
     const socket: TLSSocket = connectTls({
       ...target,
       ALPNProtocols: ['http/1.1'],
-      ...(isIP(name) === 0 ? { servername: name } : {}),
+      ...tlsNameOption(name),
       secureContext: context,
       checkServerIdentity: (_, certificate) => {
         this.certificateEndMs = chainEndMs(socket, context) || undefined;

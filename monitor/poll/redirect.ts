@@ -1,3 +1,4 @@
+import { bareName } from '../../common/final-dot.ts';
 import type { PollTarget } from './poll-targets.ts';
 
 /** One request of a poll. */
@@ -45,7 +46,9 @@ export function redirectedTo(
   // As in Go, a relative redirect keeps the headers.
   const isRelative = !URL.canParse(location);
   const host = isRelative ? from.host : target.host;
-  const authorization = isRelative && target.origin === polled.origin ? from.authorization : undefined;
+  const isSameServer = target.protocol === polled.protocol && target.port === polled.port;
+  const isSameOrigin = isSameServer && name === bareName(polled.hostname);
+  const authorization = isRelative && isSameOrigin ? from.authorization : undefined;
   target.username = '';
   target.password = '';
   target.hostname = polled.hostname;
@@ -57,8 +60,6 @@ export function redirectedTo(
     ? { url, host, ...(authorization === undefined ? {} : { authorization }) }
     : `stopped after ${MAX_REQUESTS} redirects`;
 }
-
-const bareName = (name: string): string => name.toLowerCase().replace(/\.$/, '');
 
 /** Lower ports belong to other services, such as SSH and mail. */
 const MIN_UNPRIVILEGED_PORT = 1024;
@@ -72,7 +73,9 @@ export function secureUrl(location: string | undefined, requestUrl: string): str
   const target = location === undefined ? null : URL.parse(location, requestUrl);
   const from = new URL(requestUrl);
   if (target === null || from.protocol !== 'http:' || target.protocol !== 'https:') return null;
-  const { hostname, port, host, pathname, search } = target;
-  if (hostname !== from.hostname || pathname !== from.pathname || search !== from.search) return null;
+  if (bareName(target.hostname) !== bareName(from.hostname)) return null;
+  target.hostname = from.hostname;
+  const { port, host, pathname, search } = target;
+  if (pathname !== from.pathname || search !== from.search) return null;
   return port === '' || Number(port) >= MIN_UNPRIVILEGED_PORT ? `https://${host}${pathname}${search}` : null;
 }

@@ -39,6 +39,7 @@ describe('the filters of /api/caches', () => {
     ['name=c,A,', 'a C'],
     ['state=down&cachegroup=Paris', 'C'],
     ['state=&name=b', 'b'],
+    ['name=b.', 'b'],
     ['name=nobody', ''],
     ['cachegroup=Par', ''],
   ] as const) {

@@ -1,4 +1,5 @@
 /** Reads the filters of `/api/caches` and `/api/targets`. The OpenAPI description has their rules. */
+import { bareName } from '../../common/final-dot.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { type Query, quoted } from './http/url.ts';
 
@@ -27,11 +28,15 @@ export function cacheFilter(
     (value) => !STATES.some((one) => one === value.toLowerCase()),
   );
   if (unknown !== undefined) return `unknown state ${quoted(unknown)}; the states are ${STATES.join(', ')}`;
-  const matcher = (key: string): ((text: string) => boolean) => {
-    const wanted = new Set(valuesOf(query, key).map((value) => value.toLowerCase()));
-    return (text) => wanted.size === 0 || wanted.has(text.toLowerCase());
+  const matcher = (key: string, keyOf = (text: string) => text.toLowerCase()) => {
+    const wanted = new Set(valuesOf(query, key).map(keyOf));
+    return (text: string): boolean => wanted.size === 0 || wanted.has(keyOf(text));
   };
-  const [hasState, hasCachegroup, hasName] = [matcher('state'), matcher('cachegroup'), matcher('name')];
+  const [hasState, hasCachegroup, hasName] = [
+    matcher('state'),
+    matcher('cachegroup'),
+    matcher('name', bareName),
+  ];
   return (cache) =>
     hasName(cache.monitored.name) &&
     hasCachegroup(cache.monitored.server.cachegroup) &&

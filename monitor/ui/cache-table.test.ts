@@ -241,6 +241,7 @@ describe('a search with the index', () => {
     [{ text: '192.0.2.2' }, 'edge-2'],
     [{ text: '2001:db8::' }, 'edge-1'],
     [{ text: 'EDGE-1.uk.example.net' }, 'edge-1'],
+    [{ text: 'edge-1.uk.example.net.' }, 'edge-1'],
     [{ text: 'movies london' }, 'edge-1'],
     [{ text: 'radio' }, 'edge-2'],
     [{ text: 'news' }, 'edge-1'],

@@ -17,56 +17,56 @@ const FIXED = 'http://192.0.2.1/';
 const SAME = { ip: '192.0.2.1' };
 
 describe('the check of a CDN file', () => {
-  const cases: [title: string, file: { keys: object; second?: object; parameters?: object }, ...RegExp[]][] =
+  const cases: [
+    title: string,
+    file: { keys: object; first?: object; second?: object; parameters?: object },
+    ...RegExp[],
+  ][] = [
     [
-      [
-        'a fixed service URL',
-        { keys: { 'health.service.url': FIXED }, second: { fqdn: 'b.test' } },
-        /"default": health.service.url is the same .*\$\{hostname\}.* 2 caches \(a, b\)/,
-      ],
-      ['a fixed polling URL', { keys: { ...LIFE, 'health.polling.url': FIXED } }, /polling.url is the same/],
-      ['a fixed URL for one cache', { keys: { 'health.service.url': FIXED }, second: { status: 'OFFLINE' } }],
-      ['a proxy', { keys: { 'health.service.url': `${FIXED}?target=\${hostname}` } }],
-      ['a copied address', { keys: LIFE, second: SAME }, /\$\{hostname\} .* same address and port/],
-      [
-        'a port that the URL overrides',
-        { keys: LOAD, second: { ...SAME, port: 81 } },
-        /same address and port/,
-      ],
-      ['virtual hosts', { keys: LIFE, second: { ...SAME, fqdn: 'b.test' } }],
-      ['two caches with one exporter', { keys: { ...LIFE, ...LOAD }, second: { ...SAME, port: 81 } }],
-      ['seconds', { keys: LIFE, parameters: { 'heartbeat.polling.interval': 30 } }, /write 30000/],
-      ['a timeout in seconds', { keys: { ...LIFE, 'health.connection.timeout': 30 } }, /write 30000/],
-      [
-        'queryTime without a payload',
-        { keys: { ...LIFE, 'health.threshold.queryTime': 500 } },
-        /queryTime has no effect/,
-      ],
-      [
-        'queryTime above the timeout',
-        { keys: { ...LOAD, 'health.threshold.queryTime': 3000 } },
-        /fails after 2000 ms/,
-      ],
-      ['queryTime of an unread payload', { keys: { ...NOOP, 'health.threshold.queryTime': 50 } }],
-      ['an unmeasured load', { keys: { ...NOOP, 'health.threshold.loadavg': 25 } }, /loadavg cannot work/],
-      [
-        'unmeasured traffic',
-        { keys: NOOP, second: { maxBandwidth: 1e6 } },
-        /maxBandwidth of 1 cache \(b\) cannot/,
-      ],
-      ['uncounted errors', { keys: { ...NOOP, 'health.errors.max.percent': 5 } }, /does not count 5xx/],
-      [
-        'a format without a payload',
-        { keys: { ...LOAD, 'health.polling.type': 'noop' } },
-        /every poll fails/,
-      ],
-    ];
-  for (const [title, { keys, second, parameters }, ...warnings] of cases)
+      'a fixed service URL',
+      { keys: { 'health.service.url': FIXED }, second: { fqdn: 'b.test' } },
+      /"default": health.service.url is the same .*\$\{hostname\}.* 2 caches \(a, b\)/,
+    ],
+    ['a fixed polling URL', { keys: { ...LIFE, 'health.polling.url': FIXED } }, /polling.url is the same/],
+    ['a fixed URL for one cache', { keys: { 'health.service.url': FIXED }, second: { status: 'OFFLINE' } }],
+    ['a proxy', { keys: { 'health.service.url': `${FIXED}?target=\${hostname}` } }],
+    ['a copied address', { keys: LIFE, second: SAME }, /\$\{hostname\} .* same address and port/],
+    ['a port that the URL overrides', { keys: LOAD, second: { ...SAME, port: 81 } }, /same address and port/],
+    [
+      'a copied name with a final dot',
+      { keys: LOAD, first: { managementAddress: 'a.test' }, second: { managementAddress: 'a.test.' } },
+      /same address and port/,
+    ],
+    ['virtual hosts', { keys: LIFE, second: { ...SAME, fqdn: 'b.test' } }],
+    ['two caches with one exporter', { keys: { ...LIFE, ...LOAD }, second: { ...SAME, port: 81 } }],
+    ['seconds', { keys: LIFE, parameters: { 'heartbeat.polling.interval': 30 } }, /write 30000/],
+    ['a timeout in seconds', { keys: { ...LIFE, 'health.connection.timeout': 30 } }, /write 30000/],
+    [
+      'queryTime without a payload',
+      { keys: { ...LIFE, 'health.threshold.queryTime': 500 } },
+      /queryTime has no effect/,
+    ],
+    [
+      'queryTime above the timeout',
+      { keys: { ...LOAD, 'health.threshold.queryTime': 3000 } },
+      /fails after 2000 ms/,
+    ],
+    ['queryTime of an unread payload', { keys: { ...NOOP, 'health.threshold.queryTime': 50 } }],
+    ['an unmeasured load', { keys: { ...NOOP, 'health.threshold.loadavg': 25 } }, /loadavg cannot work/],
+    [
+      'unmeasured traffic',
+      { keys: NOOP, second: { maxBandwidth: 1e6 } },
+      /maxBandwidth of 1 cache \(b\) cannot/,
+    ],
+    ['uncounted errors', { keys: { ...NOOP, 'health.errors.max.percent': 5 } }, /does not count 5xx/],
+    ['a format without a payload', { keys: { ...LOAD, 'health.polling.type': 'noop' } }, /every poll fails/],
+  ];
+  for (const [title, { keys, first, second, parameters }, ...warnings] of cases)
     it(`${warnings.length === 0 ? 'is silent' : 'warns'} about ${title}`, async (t) => {
       const folder = await MonitorFolder.create(t, null);
       const cdnFile = join(folder.path, 'cdn.yaml');
       const caches = {
-        a: { ...SAME, interface: 'bond0' },
+        a: { ...SAME, interface: 'bond0', ...first },
         b: { ip: '192.0.2.2', interface: 'bond0', ...second },
       };
       const cdn = {

@@ -1,5 +1,6 @@
 /** Collects what `status CACHE` shows. `--json` prints the report, so its members are public. */
 
+import { bareName } from '../../../common/final-dot.ts';
 import type { Availability } from '../../api/cache-routes.ts';
 import { explained } from '../../health/parse-status-text.ts';
 import { causeText } from '../../ui/page/reasons.ts';
@@ -118,8 +119,7 @@ async function findCache(
   const table = await client.read<CacheTableDocument>(`api/caches?name=${encodeURIComponent(given)}`, 'rows');
   const rows = readCaches(table);
   const found =
-    rows.find((row) => row.name === given) ??
-    rows.find((row) => row.name.toLowerCase() === given.toLowerCase());
+    rows.find((row) => row.name === given) ?? rows.find((row) => bareName(row.name) === bareName(given));
   if (found !== undefined) return { row: found, table };
   const names = (await readTable(client)).map((row) => row.name);
   if (names.length === 0 && notReady !== null)

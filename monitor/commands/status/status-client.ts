@@ -1,6 +1,7 @@
 /** Reads the routes of a monitor. It avoids `HttpClient`, because in a pod this command shares the monitor's memory. */
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
+import { bareName, tlsNameOption } from '../../../common/final-dot.ts';
 import { requestProblem } from '../../../common/http/connections.ts';
 import { trustContext } from '../../../common/http/trust.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
@@ -55,9 +56,10 @@ export class StatusClient {
   async #fetch(url: URL): Promise<{ status: number; text: string }> {
     let response = await this.#get(url);
     const target = URL.parse(response.headers.location ?? '');
-    if (target?.protocol === 'https:' && url.protocol === 'http:' && target.hostname === url.hostname) {
+    const isUpgrade = target?.protocol === 'https:' && url.protocol === 'http:';
+    if (isUpgrade && bareName(target.hostname) === bareName(url.hostname)) {
       response.destroy();
-      [target.username, target.password] = [url.username, url.password];
+      [target.username, target.password, target.hostname] = [url.username, url.password, url.hostname];
       response = await this.#get(target);
     }
     const chunks: Buffer[] = [];
@@ -76,6 +78,7 @@ export class StatusClient {
     const isHttps = url.protocol === 'https:';
     const agent = isHttps
       ? new https.Agent({
+          ...tlsNameOption(url.hostname),
           secureContext: trustContext(ca === null ? {} : { ca }),
           // The certificate of the local monitor has its public name, not the address of its listener.
           ...(foundIn !== null && { checkServerIdentity: () => undefined }),

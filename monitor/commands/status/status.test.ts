@@ -135,6 +135,11 @@ admin   london      out                      2026-05-07T04:03:01Z  >2m5s  set to
 });
 
 describe('status of a cache', () => {
+  it('finds it by its name with a final dot', async (t) => {
+    const status = await statusAt(t, fakeMonitor(caches, { '/api/cache': detail }));
+    assert.match((await status('dead.')).stdout, /dead \(dead\.test\)/);
+  });
+
   for (const [known, advice] of [
     [{}, 'tm-2 or tm-3 or a monitor of site apac, whichever polls the cache'],
     [{ own: { from: 'tm-3' } }, 'tm-3'],

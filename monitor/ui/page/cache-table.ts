@@ -209,7 +209,9 @@ export class CacheIndex {
     // A word without a dot or colon would match every cache by its domain or by digits of its address.
     if (!/[.:]/.test(word)) return names;
     for (const { name, fqdn, addresses } of this.#document.caches) {
-      if ([fqdn, ...addresses].some((text) => text.toLowerCase().includes(word))) names.add(name);
+      // A host name may be typed with its final dot.
+      if ([fqdn && `${fqdn}.`, ...addresses].some((text) => text.toLowerCase().includes(word)))
+        names.add(name);
     }
     return names;
   }
