@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: 2feae63dc8139984
+    trafficcontrol.cdn/spec-hash: 477002cf747d6b48
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -318,6 +318,22 @@ spec:
                     IP family for polls; both alternates. With ipv4only, routers return no IPv6 addresses.
                     ipv4forboth applies the IPv4 result to IPv6, for clusters without IPv6. Likewise for ipv6.
                   default: both
+                cachePollingCertificateSecretRef:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      minLength: 1
+                      description: Secret name.
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                          message: 'must be the name of a Secret: lower-case letters, digits, - and .'
+                  description: >-
+                    Secret in this namespace with tls.crt and tls.key: the client certificate for caches that
+                    ask for one. Renewals need no restart.
+                  required:
+                    - name
                 statPolling:
                   type: boolean
                   description: Also poll statistics. Required to enforce delivery service limits.

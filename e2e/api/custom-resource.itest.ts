@@ -80,6 +80,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
         statsdAddress: '[2001:db8::1]:8125',
         alertmanagerUrl: 'https://alerts.example.net/cdn',
         logFormat: 'json',
+        cachePollingCertificateSecretRef: { name: 'cache-client' },
         trafficOps: {
           url: 'https://ops.example.net:8443/',
           secretRef: { name: 'ops' },

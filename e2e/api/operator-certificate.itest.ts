@@ -7,8 +7,8 @@ import { makeChain } from '../../common/testing/certificate-chain.ts';
 import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
 import { describeOnGround } from './on-ground.ts';
 
-describeOnGround('a group with a client certificate for Traffic Ops', (at) => {
-  test('mounts it in its pods, which a renewal does not replace', async (t) => {
+describeOnGround('a group with a client certificate for Traffic Ops and one for polls', (at) => {
+  test('mounts them in its pods, which a renewal does not replace', async (t) => {
     const chain = makeChain(t, 'IP:127.0.0.1');
     const { plane, ground } = at();
     const tls = { ...chain.server, clientCa: chain.root };
@@ -17,11 +17,17 @@ describeOnGround('a group with a client certificate for Traffic Ops', (at) => {
     const { url, certificateLogins } = trafficOps;
     const [first, renewed] = [chain.client(), chain.client()];
     await ground.addSecret('client', { 'tls.crt': first.cert, 'tls.key': first.key, url });
+    // The operator gets no right to read this one.
+    await ground.admin.create(ground.path('v1', 'secrets'), {
+      metadata: { name: 'cache-client' },
+      stringData: { 'tls.crt': first.cert, 'tls.key': first.key },
+    });
     const ca = { metadata: { name: 'ca' }, data: { 'ca.crt': chain.root } };
     await ground.admin.create(ground.path('v1', 'configmaps'), ca);
     await ground.startOperator();
     await ground.applyGroup('emea', {
       trafficOps: { url, clientCertificateSecretRef: { name: 'client' }, caConfigMapRef: { name: 'ca' } },
+      cachePollingCertificateSecretRef: { name: 'cache-client' },
       logFormat: 'json',
     });
     await ground.untilSettled('emea');
@@ -45,8 +51,21 @@ describeOnGround('a group with a client certificate for Traffic Ops', (at) => {
       [cfg.clientCertFile, cfg.clientKeyFile],
     );
 
+    const keys = JSON.parse(before?.metadata?.annotations?.['trafficcontrol.cdn/traffic-monitor-cfg'] ?? '');
+    const volume = before?.spec?.volumes?.find(({ secret }) => secret?.secretName === 'cache-client');
+    const pollMount = before?.spec?.containers[0]?.volumeMounts?.find(({ name }) => name === volume?.name);
+    assert.deepEqual([volume?.secret?.optional, pollMount?.subPath], [undefined, undefined]);
+    assert.deepEqual(
+      volume?.secret?.items?.map((item) => [item.key, `${pollMount?.mountPath}/${item.path}`]),
+      [
+        ['tls.crt', keys.cache_polling_cert_file],
+        ['tls.key', keys.cache_polling_key_file],
+      ],
+    );
+
     const stringData = { 'tls.crt': renewed.cert, 'tls.key': renewed.key };
-    await ground.admin.mergePatch(`${ground.path('v1', 'secrets')}/client`, { stringData });
+    for (const name of ['cache-client', 'client'])
+      await ground.admin.mergePatch(`${ground.path('v1', 'secrets')}/${name}`, { stringData });
     await plane.until('the login with the renewed pair', async () =>
       certificateLogins.includes(renewed.serialNumber),
     );

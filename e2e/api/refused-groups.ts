@@ -153,6 +153,11 @@ export const refused: readonly (readonly [what: string, spec: object | null, mes
     'insecure and caConfigMapRef need an https url',
   ],
   [
+    'a client certificate for polls without the name of its Secret',
+    { ...minimal, cachePollingCertificateSecretRef: {} },
+    'cachePollingCertificateSecretRef.name: Required value',
+  ],
+  [
     'a Secret that cannot be',
     { ...minimal, trafficOps: { secretRef: { name: 'Ops Secret' } } },
     'must be the name of a Secret: lower-case letters, digits, - and .',

@@ -17,6 +17,7 @@ if (missing !== null) console.log(`SKIPPED: rights that the chart gives: ${missi
 const cdn = 'my-cdn';
 const secrets = ['traffic-ops', 'of-emea', 'by-hand', 'of-running-group', 'of-others'] as const;
 const podFields = {
+  cachePollingCertificateSecretRef: { name: 'cache-client' },
   image: 'registry.example.net/own:1',
   podTemplate: { spec: { nodeSelector: { disk: 'ssd' } } },
 };
@@ -120,7 +121,7 @@ describe('rights that the chart gives, on a real API server,', { skip: missing ?
     assert.deepEqual(await readable(), ['traffic-ops', 'of-emea', 'by-hand', 'of-running-group']);
   });
 
-  test('a user who may not create StatefulSets creates groups without image and podTemplate only', async () => {
+  test('a user who may not create StatefulSets creates groups only without the fields that expose Secrets', async () => {
     assert.equal((await create(user, 'plain', {})).status, 201);
     for (const [field, value] of Object.entries(podFields)) {
       const refusal = new RegExp(`only users who may create StatefulSets .* can set ${field}:`);
@@ -142,6 +143,6 @@ describe('rights that the chart gives, on a real API server,', { skip: missing ?
   test('the values of the release may have them', async () => {
     await install(podFields);
     const spec = (await plane.admin.get(`${groupsPath}/emea`))?.['spec'] as Values | undefined;
-    assert.deepEqual({ image: spec?.['image'], podTemplate: spec?.['podTemplate'] }, podFields);
+    for (const [field, value] of Object.entries(podFields)) assert.deepEqual(spec?.[field], value);
   });
 });

@@ -188,8 +188,9 @@ serviceAccount:
 rbac:
   # -- Create Roles and RoleBindings; otherwise see docs/get-started/install-with-helm.md.
   create: true
-  # -- Add a ValidatingAdmissionPolicy: only users who may create StatefulSets can set `image` and `podTemplate`, which
-  # expose the namespace's Secrets. `null`: on with `rbac.create` and `crds.enabled`.
+  # -- Add a ValidatingAdmissionPolicy: only users who may create StatefulSets can set `image`, `podTemplate` and
+  # `cachePollingCertificateSecretRef`, which expose the namespace's Secrets. `null`: on with `rbac.create` and
+  # `crds.enabled`.
   podFieldsPolicy: null
   # -- Add ClusterRoles that extend `view`, `edit` and `admin` to groups. Needs `rbac.create` and `crds.enabled`.
   aggregateClusterRoles: true

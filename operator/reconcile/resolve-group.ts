@@ -94,6 +94,7 @@ export function resolveGroup(
       },
       site: settings.site,
       https: settings.https,
+      pollingTlsSecret: spec.cachePollingCertificateSecretRef?.name,
       volume: settings.volume,
       resources: spec.resources ?? null,
       podTemplate:

@@ -21,6 +21,8 @@ export interface GroupPlan {
   readonly site: SiteParameters | null;
   /** Absent if routers use only HTTP. */
   readonly https?: HttpsParameters | undefined;
+  /** A Secret in the same namespace with the keys `tls.crt` and `tls.key`. Absent if polls need no client certificate. */
+  readonly pollingTlsSecret?: string | undefined;
   /** Absent if a monitor's history and backups end with its pod. */
   readonly volume?: VolumeParameters | undefined;
   readonly resources: Readonly<Record<string, unknown>> | null;

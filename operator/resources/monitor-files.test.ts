@@ -11,7 +11,7 @@ const { monitor } = groupPlan();
 test('a setting that a group leaves out is not in the file', () => {
   assert.doesNotMatch(
     monitorCfg(groupPlan()),
-    /http_timeout_ms|group_failover_ms|statsd_address|second_opinion_ms|uplink|alertmanager_url|log_format/,
+    /http_timeout_ms|group_failover_ms|statsd_address|second_opinion_ms|uplink|alertmanager_url|log_format|cache_polling_(cert|key)/,
   );
 });
 
@@ -29,7 +29,7 @@ test('a monitor knows every key that a group can set', () => {
     alertmanagerUrl: 'https://alerts.example.net',
     logFormat: 'json' as const,
   };
-  const text = monitorCfg(groupPlan({ monitor: all }));
+  const text = monitorCfg(groupPlan({ monitor: all, pollingTlsSecret: 'cache-client' }));
   assert.match(text, /"alertmanager_url": "https:\/\/alerts\.example\.net"/);
   for (const key of Object.keys(JSON.parse(text))) assert.ok(key in MONITOR_KEYS, key);
   const settings = parseMonitorSettings(text, 'traffic_monitor.cfg');

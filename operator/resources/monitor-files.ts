@@ -8,6 +8,7 @@ export const STATE_DIR = '/var/lib/traffic-monitor';
 export const CREDENTIALS_DIR = '/etc/traffic-ops';
 export const SITE_TLS_DIR = '/etc/traffic-monitor-site';
 export const HTTPS_TLS_DIR = '/etc/traffic-monitor-https';
+export const POLLING_TLS_DIR = '/etc/traffic-monitor-polling';
 export const HTTP_PORT = 8080;
 /** The port for other sites, with mutual TLS. */
 export const SITE_PORT = 8443;
@@ -61,6 +62,7 @@ export function monitorCfg(plan: GroupPlan): string {
     log_location_event: 'stdout',
     log_location_warning: 'stdout',
     ...(plan.site === null ? {} : siteKeys(plan.site)),
+    ...(plan.pollingTlsSecret !== undefined && POLLING_TLS_KEYS),
   });
 }
 
@@ -72,6 +74,11 @@ const siteKeys = ({ name, failoverMs }: SiteParameters) => ({
   site_key_file: `${SITE_TLS_DIR}/${SITE_FILES.key}`,
   site_ca_file: `${SITE_TLS_DIR}/${SITE_FILES.ca}`,
 });
+
+const POLLING_TLS_KEYS = {
+  cache_polling_cert_file: `${POLLING_TLS_DIR}/${TLS_FILES.cert}`,
+  cache_polling_key_file: `${POLLING_TLS_DIR}/${TLS_FILES.key}`,
+};
 
 const CLIENT_CERTIFICATE_KEYS = {
   clientCertFile: `${CREDENTIALS_DIR}/${TLS_FILES.cert}`,

@@ -21,6 +21,7 @@ import {
   monitorCfg,
   OPS_CFG,
   opsCfg,
+  POLLING_TLS_DIR,
   SITE_FILES,
   SITE_PORT,
   SITE_TLS_DIR,
@@ -53,9 +54,10 @@ export const CFG_ANNOTATIONS = {
   [MONITOR_CFG]: 'trafficcontrol.cdn/traffic-monitor-cfg',
 } as const;
 
-/** Volumes with the certificates for other sites and routers. Kubernetes updates them, because they have no `subPath`. */
+/** Volumes with the certificates for sites, routers and caches. Kubernetes updates them, because they have no `subPath`. */
 const SITE_VOLUME = 'site-tls';
 const HTTPS_VOLUME = 'https-tls';
+const POLLING_VOLUME = 'polling-tls';
 
 /** Volume with the history and the backup files. */
 export const STATE_VOLUME = 'state';
@@ -192,6 +194,9 @@ function container(plan: GroupPlan): Wire<V1Container> {
         : [{ name: CREDENTIALS_VOLUME, mountPath: CREDENTIALS_DIR, readOnly: true }]),
       ...(plan.site === null ? [] : [{ name: SITE_VOLUME, mountPath: SITE_TLS_DIR, readOnly: true }]),
       ...(plan.https ? [{ name: HTTPS_VOLUME, mountPath: HTTPS_TLS_DIR, readOnly: true }] : []),
+      ...(plan.pollingTlsSecret
+        ? [{ name: POLLING_VOLUME, mountPath: POLLING_TLS_DIR, readOnly: true }]
+        : []),
     ],
   };
 }
@@ -204,7 +209,15 @@ function environment({ ca }: TrafficOpsAccess): Wire<V1EnvVar>[] {
   ];
 }
 
-function volumes({ name, cdn, trafficOps, site, https, volume }: GroupPlan): Wire<V1Volume>[] {
+function volumes({
+  name,
+  cdn,
+  trafficOps,
+  site,
+  https,
+  pollingTlsSecret,
+  volume,
+}: GroupPlan): Wire<V1Volume>[] {
   // The maximum number of pieces, so that pods are not replaced when the snapshot grows.
   const pieces = Array.from({ length: SNAPSHOT_PIECES }, (_, piece) => ({
     configMap: { name: snapshotConfigMapName(cdn, piece), optional: true },
@@ -218,6 +231,7 @@ function volumes({ name, cdn, trafficOps, site, https, volume }: GroupPlan): Wir
     ...(sources.length === 0 ? [] : [{ name: CREDENTIALS_VOLUME, projected: { sources } }]),
     ...(site === null ? [] : [secretVolume(SITE_VOLUME, site.tlsSecret, SITE_FILES)]),
     ...(https ? [secretVolume(HTTPS_VOLUME, https.secretName, TLS_FILES)] : []),
+    ...(pollingTlsSecret ? [secretVolume(POLLING_VOLUME, pollingTlsSecret, TLS_FILES)] : []),
   ];
 }
 

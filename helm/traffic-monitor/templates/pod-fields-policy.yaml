@@ -2,7 +2,7 @@
 {{- $isDefault := kindIs "invalid" .Values.rbac.podFieldsPolicy }}
 {{- if ternary (and .Values.crds.enabled .Values.rbac.create) .Values.rbac.podFieldsPolicy $isDefault }}
 {{- $name := printf "%s.%s.pod-fields" .Release.Namespace (include "tm.fullname" .) }}
-# A user who can set these fields can run any program with any Secret of the namespace.
+# A user who can set these fields can use any Secret of the namespace: in any program, or as a client certificate.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -27,7 +27,7 @@ spec:
       expression: >-
         authorizer.group('apps').resource('statefulsets').namespace(request.namespace).check('create').allowed()
   validations:
-    {{- range list "image" "podTemplate" }}
+    {{- range list "image" "podTemplate" "cachePollingCertificateSecretRef" }}
     - expression: >-
         !has(object.spec.{{ . }})
         || (request.operation == 'UPDATE' && has(oldObject.spec.{{ . }}) && object.spec.{{ . }} == oldObject.spec.{{ . }})

@@ -43,7 +43,7 @@ rules:
   - apiGroups: [trafficcontrol.cdn]
     resources: [trafficmonitorgroups]
     verbs: [get, list, create, patch, delete]
-  # The policy in pod-fields-policy.yaml requires it for groups with `image` or `podTemplate`.
+  # The policy in pod-fields-policy.yaml requires it for groups with one of its fields.
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [create]

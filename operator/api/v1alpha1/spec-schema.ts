@@ -3,7 +3,7 @@ import type { CachegroupName, CdnName } from '../../../common/ids.ts';
 import { monitorConfigSchema } from './monitor-config-schema.ts';
 import { podTemplateSchema, resourcesSchema, serviceSchema } from './pod-schema.ts';
 import { fields, flag, HTTP_URL, MAX_NAME, names, oneOf, type Rule, text, whole } from './schema-kinds.ts';
-import { trafficOpsSchema } from './traffic-ops-schema.ts';
+import { objectName, trafficOpsSchema } from './traffic-ops-schema.ts';
 
 const MAX_REPLICAS = 64;
 /** Limits the cost of the rule that no name is in both lists: with more names the API server refuses it. */
@@ -91,6 +91,15 @@ const polling = {
       'IP family for polls; both alternates. With ipv4only, routers return no IPv6 addresses. ipv4forboth applies the IPv4 result to IPv6, for clusters without IPv6. Likewise for ipv6.',
     default: 'both',
   }),
+  cachePollingCertificateSecretRef: Type.Optional(
+    fields(
+      { name: objectName('Secret') },
+      {
+        description:
+          'Secret in this namespace with tls.crt and tls.key: the client certificate for caches that ask for one. Renewals need no restart.',
+      },
+    ),
+  ),
   statPolling: flag({
     description: 'Also poll statistics. Required to enforce delivery service limits.',
     default: false,

@@ -1,7 +1,8 @@
 import Type from 'typebox';
 import { fields, flag, HTTP_URL, text } from './schema-kinds.ts';
 
-const objectName = (kind: string) =>
+/** The name of an object of this kind. */
+export const objectName = (kind: string) =>
   text({
     description: `${kind} name.`,
     maxLength: 253,
