@@ -78,7 +78,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
   #retriedMs: number | undefined;
   #handshakeMs: number | undefined;
   #status = 0;
-  #gzip = false;
+  #contentEncoding = '';
   #contentType = '';
   #dateMs: number | undefined;
   #etag = '';
@@ -152,7 +152,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.#status = status;
     this.#length = length;
     this.#contentType = contentType;
-    this.#gzip = contentEncoding.toLowerCase() === 'gzip';
+    this.#contentEncoding = contentEncoding;
     const wanted = this.#first.expects?.body;
     if (wanted !== undefined) this.#search = new TextSearch(wanted);
     if (this.#hasPayload) this.#body.reserve(length);
@@ -179,7 +179,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
       return;
     }
     if (this.#connection === this.#first) this.#first.closeRedirected();
-    if (!this.#gzip || this.#body.bytes.length === 0) this.#succeed();
+    if (this.#contentEncoding.toLowerCase() !== 'gzip' || this.#body.bytes.length === 0) this.#succeed();
     else this.#body.gunzip((error) => (error === null ? this.#succeed() : this.onError(error)));
   }
 
@@ -291,9 +291,10 @@ export class Exchange implements ResponseHandler, BodyHolder {
 
   #finishByStatus(): void {
     if (this.#isGoodService) {
-      if (this.#search?.isFound === false)
-        this.#finish({ kind: 'failure', failure: missingText(this.#status, this.#gzip) });
-      else this.#succeed();
+      if (this.#search?.isFound === false) {
+        const encoding = this.#search.hidingEncoding(this.#contentEncoding, this.#contentType);
+        this.#finish({ kind: 'failure', failure: missingText(this.#status, encoding) });
+      } else this.#succeed();
       return;
     }
     const statuses = this.#first.expects?.statuses;

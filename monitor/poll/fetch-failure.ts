@@ -103,9 +103,13 @@ export const badStatus = (status: number, detail = ''): FetchFailure => ({
   status,
 });
 
-export const missingText = (status: number, isCompressed: boolean): FetchFailure => ({
+/** @param encoding names what kept the body from being searched, or is null */
+export const missingText = (status: number, encoding: string | null): FetchFailure => ({
   class: 'content',
-  text: `the body of status ${status} ${isCompressed ? 'is compressed, and so ' : ''}lacks the text of health.service.body`,
+  text:
+    encoding === null
+      ? `the body of status ${status} lacks the text of health.service.body`
+      : `the body of status ${status} has ${encoding}, so it cannot be searched for health.service.body; serve it uncompressed and in UTF-8`,
   status,
 });
 

@@ -9,7 +9,7 @@ import { makeChain } from '../../common/testing/certificate-chain.ts';
 import { issueCertificate } from '../../common/testing/issue-certificate.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { optionsFor } from '../testing/fetching.ts';
+import { failed, optionsFor } from '../testing/fetching.ts';
 import { freePort, httpServer, portOf } from '../testing/servers.ts';
 import { BodyBudget } from './body-budget.ts';
 import { CacheConnection } from './cache-connection.ts';
@@ -240,6 +240,10 @@ describe('the expectations of a service URL', () => {
     [{ statuses: ['200'] }, 204, [], /bad HTTP status: 204/],
     [{ statuses: ['2xx', '401'] }, 204, [], null],
     [{ statuses: ['2xx', '401'] }, 401, [], null],
+    [{ statuses: ['204-404'] }, 203, [], /bad HTTP status: 203/],
+    [{ statuses: ['204-404'] }, 204, [], null],
+    [{ statuses: ['204-404'] }, 404, [], null],
+    [{ statuses: ['204-404'] }, 405, [], /bad HTTP status: 405 \(health\.service\.status is 204-404\)$/],
     [{ body }, 200, [...Buffer.from(`is ${body}!`)].map((byte) => Buffer.of(byte)), null],
     [{ body }, 200, [filler(65_531), body, filler(100_000)], null],
     [
@@ -261,6 +265,23 @@ describe('the expectations of a service URL', () => {
       };
       const outcome = await (await cacheOf(t, send, null, expects)).poll();
       assert.match(outcome.kind === 'failure' ? outcome.failure.text : 'passed', problem ?? /^passed$/);
+    });
+
+  for (const [text, headers, problem] of [
+    ['ok', { 'content-encoding': 'gzip' }, /has Content-Encoding "gzip", so it cannot be searched/],
+    ['ok', { 'content-encoding': 'br' }, /has Content-Encoding "br", so it cannot be searched/],
+    ['ok', { 'content-type': 'text/plain; charset=UTF-16' }, /has the charset UTF-16, so it cannot/],
+    [body, { 'content-type': 'text/plain; charset="latin1"' }, /has the charset latin1, so it cannot/],
+    [body, { 'content-type': 'text/plain; charset=UTF-8' }, /lacks the text/],
+    [
+      'ok',
+      { 'content-type': 'text/plain; charset=latin1', 'content-encoding': 'identity' },
+      /lacks the text/,
+    ],
+  ] as const)
+    it(`say why "${text}" is not found in a body with ${JSON.stringify(headers)}`, async (t) => {
+      const send: RequestListener = (_, response) => response.writeHead(200, headers).end('other');
+      assert.match(failed(await (await cacheOf(t, send, null, { body: text })).poll()).text, problem);
     });
 });
 
