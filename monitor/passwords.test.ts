@@ -5,7 +5,8 @@ import { describe, it, type TestContext } from 'node:test';
 import * as fc from 'fast-check';
 import { listedSites } from '../common/sites/listed-sites.ts';
 import { translateCdnFile } from '../common/snapshot/cdn-file/translate.ts';
-import { decodeMonitoring } from '../common/snapshot/decode-monitoring.ts';
+import { decodeMonitoring, MonitoringError } from '../common/snapshot/decode-monitoring.ts';
+import { warningText } from '../common/snapshot/warning.ts';
 import { randomRuns } from '../common/testing/full-run.ts';
 import { PlantedSecrets } from '../common/testing/planted-secrets.ts';
 import { until } from '../common/testing/waiting.ts';
@@ -14,6 +15,7 @@ import { check, smallCdn } from './commands/check/testing/checking.ts';
 import { webAddress } from './config/addresses.ts';
 import { readSettings } from './config/read-settings.ts';
 import { createLogs } from './log/logs.ts';
+import { parameterWarnings } from './planning/parameter-warnings.ts';
 import { planTargets } from './poll/poll-targets.ts';
 import { monitorConfigParts } from './serve/config-documents.ts';
 import { everyAnswer } from './testing/every-answer.ts';
@@ -38,11 +40,11 @@ const urls = fc
   .map(([scheme, password, host]) => `${scheme}mon:${password}@${host}/x`);
 
 /** Runs the check and then a monitor, and searches the output, every route and every log. */
-async function assertNeverShown(folder: MonitorFolder): Promise<void> {
+async function assertNeverShown(folder: MonitorFolder, keys: object = {}): Promise<void> {
   const log = join(folder.path, 'log');
   const names = ['error', 'warning', 'info', 'debug', 'event', 'access'];
   const locations = Object.fromEntries(names.map((name) => [`log_location_${name}`, log]));
-  folder.write({ monitor: { ...locations, stat_polling: true } });
+  folder.write({ monitor: { ...locations, ...keys, stat_polling: true } });
   const output = (await check(folder, ['--poll', '--all'])).lines.join('\n');
   assert.match(output, /would be down: .* url http:\/\/127\./);
   assertHidden(output);
@@ -68,7 +70,7 @@ async function assertNeverShown(folder: MonitorFolder): Promise<void> {
 async function refusingServer(t: TestContext) {
   const received = new Set<string>();
   const { port } = await httpServer(t, ({ url, headers }, response) => {
-    received.add(`${url} ${headers.authorization}`);
+    received.add(`${url} ${Buffer.from(String(headers.authorization), 'latin1')}`);
     response.writeHead(401).end();
   });
   return { port, received };
@@ -98,7 +100,8 @@ describe('a password in a URL', () => {
         assertHidden(JSON.stringify(translateCdnFile(`profiles:\n  default:\n    ${profile}`, options)));
       }
     });
-    await fc.assert(property, randomRuns(300, 20_000));
+    const examples: [string, string][] = [[`http://mon: !${CORE} @\${hostname}/x`, CORE]];
+    await fc.assert(property, { ...randomRuns(300, 20_000), examples });
   });
 
   it('is not shown for a site or Alertmanager, which take none', () => {
@@ -109,17 +112,22 @@ describe('a password in a URL', () => {
     assert.equal(webAddress(url), 'https://a.test');
   });
 
-  it('is sent to the caches of a CDN file, and is in no route, log or check', async (t) => {
+  it('is sent to the caches of a CDN file, as is a header, and is in no route, log or check', async (t) => {
     const { port, received } = await refusingServer(t);
     const drawn = [`/${CORE}`, `?${CORE}`, ...(await fc.sample(passwords, randomRuns(20, 200)))];
-    const profiles = drawn.map((password, index) => [
-      `p${index}`,
-      {
+    const tokens = drawn.slice(0, 8).map((one) => `Bearer ${one.replaceAll('$', '')}.`);
+    const profiles = [
+      ...drawn.map((password) => ({
         'health.polling.url': `http://mon:${password}@\${hostname}/load`,
         'health.service.url': `http://mon:${password}@\${hostname}/life`,
-        'health.connection.timeout': 60_000,
-      },
-    ]);
+      })),
+      ...[...tokens, 'Bearer ${TM_SECRET_TOKEN}'].map((token) => ({
+        'health.polling.url': 'http://${hostname}/load',
+        'health.polling.header.Authorization': token,
+        'health.service.url': 'http://${hostname}/life',
+        'health.service.header.Authorization': token,
+      })),
+    ].map((keys, index) => [`p${index}`, { ...keys, 'health.connection.timeout': 60_000 }]);
     const caches = profiles.map(([profile]) => [
       profile,
       { ip: '127.0.0.1', port, interface: 'eth0', profile },
@@ -133,18 +141,21 @@ describe('a password in a URL', () => {
       cachegroups: { west: { caches: Object.fromEntries(caches) } },
     };
     writeFileSync(cdnFile, JSON.stringify(cdn));
+    writeFileSync(join(folder.path, 'TM_SECRET_TOKEN'), `file-${CORE}\n`);
     folder.write({ ops: { url: '', cdnFile } });
-    await assertNeverShown(folder);
-    assert.deepEqual(
-      received,
-      new Set(drawn.flatMap((one) => [`/load ${basic(one)}`, `/life ${basic(one)}`])),
-    );
+    await assertNeverShown(folder, { cache_polling_secrets_dir: folder.path });
+    const sent = [...drawn.map(basic), ...tokens, `Bearer file-${CORE}`];
+    assert.deepEqual(received, new Set(sent.flatMap((one) => [`/load ${one}`, `/life ${one}`])));
   });
 
   it('is in no route, log or check of a monitor with Traffic Ops', async (t) => {
     const [password] = await fc.sample(passwords, { numRuns: 1 });
     const { port, received } = await refusingServer(t);
-    const parameters = { 'health.service.url': `http://mon:/${password}@\${hostname}:${port}/` };
+    const parameters = {
+      'health.service.url': `http://mon:/${password}@\${hostname}:${port}/`,
+      'health.service.header.X-Token': CORE,
+      'health.polling.header.X-Token': CORE,
+    };
     const { cdn, folder } = await smallCdn(t, {
       address: '127.0.0.1',
       world: { profile: { parameters } },
@@ -167,3 +178,55 @@ describe('a password in a URL', () => {
     assert.deepEqual([...received], []);
   });
 });
+
+describe('the value of a header', () => {
+  const keys = fc.constantFrom(
+    'health.polling.header.Authorization',
+    'health.service.header.X-Token',
+    'health.service.header.Host',
+    'health.service.headers.X-Token',
+    'Health.Header.X-Token',
+  );
+  const values = fc.tuple(passwords, fc.constantFrom('', `\r\nX: ${CORE}`)).map((parts) => parts.join(''));
+
+  it('is in no error, warning or document, wherever it is typed in Traffic Ops', async () => {
+    const property = fc.property(keys, values, (key, value) => {
+      for (const typed of [{ [key]: value }, { [key]: [value] }, { [`${key}: ${value}`]: '' }]) {
+        const parameters = { 'health.service.url': 'http://${hostname}/', ...typed };
+        const config = Object.assign({}, monitoringDocument()['config'], typed);
+        for (const changes of [{ profiles: [{ name: 'EDGE1', parameters }] }, { config }])
+          assertHidden(shownOf(monitoringDocument(changes)));
+      }
+    });
+    await fc.assert(property, randomRuns(100, 20_000));
+  });
+
+  it('is in no error of a CDN file, with or without quotes', async () => {
+    const property = fc.property(keys, passwords, values, (key, line, value) => {
+      for (const profile of [
+        `${key}: ${line}`,
+        `${key}:${line}`,
+        `${key}: ${JSON.stringify(value)}`,
+        `${key}: [${line}]`,
+        `{ ${key}: a${line} }`,
+        `{ ${key}:${line} }`,
+        `{ ${key} ${line} }`,
+      ]) {
+        const options = { date: 1, configuredCdn: '', monitorName: '' };
+        assertHidden(JSON.stringify(translateCdnFile(`profiles:\n  default:\n    ${profile}`, options)));
+      }
+    });
+    await fc.assert(property, randomRuns(300, 20_000));
+  });
+});
+
+/** Returns what a monitor shows of a monitoring config, or why it refuses it. */
+function shownOf(document: unknown): string {
+  try {
+    const config = decodeMonitoring(document);
+    return [...monitorConfigParts(config), ...parameterWarnings(config).map(warningText)].join();
+  } catch (error) {
+    if (error instanceof MonitoringError) return error.message;
+    throw error;
+  }
+}

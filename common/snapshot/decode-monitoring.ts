@@ -12,6 +12,7 @@ import {
 } from './decode-servers.ts';
 import type { CacheServer, MonitoringConfig } from './monitoring.ts';
 import type { MonitorParameter, ParameterValue } from './parameters.ts';
+import { isMeantAsHeader, withoutHeaderValue } from './poll-headers.ts';
 
 /** Marks a monitoring config that was made from a CDN file, and so has no delivery services. */
 export const FROM_CDN_FILE = 'fromCdnFile';
@@ -112,6 +113,11 @@ function decodeTopology([name, value]: [string, unknown]) {
 function decodeParameters(entries: [string, unknown][]): Map<string, ParameterValue> {
   const parameters = new Map<string, ParameterValue>();
   for (const [key, value] of entries) {
+    // A header has no effect in this profile, whose parameters are served.
+    if (isMeantAsHeader(key)) {
+      parameters.set(withoutHeaderValue(key), '*****');
+      continue;
+    }
     if (typeof value === 'number' && !Number.isFinite(value)) {
       throw wrongType(`config[${JSON.stringify(key)}]`, value, 'a finite number');
     }

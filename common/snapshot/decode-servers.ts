@@ -6,7 +6,7 @@ import {
   monitorName,
   profileName,
 } from '../ids.ts';
-import { Fields, wrongType } from '../json/fields.ts';
+import { FieldError, Fields, wrongType } from '../json/fields.ts';
 import type { StringInterner } from '../strings.ts';
 import { splitUrl, withoutCredentialsInText } from '../url-credentials.ts';
 import type {
@@ -19,6 +19,7 @@ import type {
   ServiceUrl,
 } from './monitoring.ts';
 import { type CacheParameter, PROTECTION_PARAMETERS } from './parameters.ts';
+import { readHeaders, withoutHeaderValue } from './poll-headers.ts';
 import { parseStatuses, STATUSES_RULE } from './service-statuses.ts';
 import { decodeThresholds } from './thresholds.ts';
 
@@ -204,8 +205,15 @@ export function decodeProfile(profile: Fields): Profile {
   const statuses = parseStatuses(listed);
   if (listed !== '' && statuses === undefined)
     throw wrongType(placeOf('health.service.status'), listed, STATUSES_RULE);
+  const serviceUrl = splitCredentials(text('health.service.url').trim());
+  const refuse = (key: string, problem: string): never => {
+    throw new FieldError(`${placeOf(withoutHeaderValue(key))} ${problem}`);
+  };
+  const pollingHeaders = readHeaders('polling', parameters, polling.authorization !== undefined, refuse);
+  const headers = readHeaders('service', parameters, serviceUrl.authorization !== undefined, refuse);
   const service = {
-    ...splitCredentials(text('health.service.url').trim()),
+    ...serviceUrl,
+    ...(headers.length > 0 && { headers }),
     ...(host !== '' && { host }),
     ...(statuses && { statuses }),
     ...(body !== '' && { body }),
@@ -216,6 +224,7 @@ export function decodeProfile(profile: Fields): Profile {
     type: profile.string('type'),
     pollingUrl: polling.url,
     ...(polling.authorization !== undefined && { pollingAuthorization: polling.authorization }),
+    ...(pollingHeaders.length > 0 && { pollingHeaders }),
     ...(service.url !== '' && { service }),
     pollingFormat: word('health.polling.format'),
     pollingType: word('health.polling.type'),
@@ -223,6 +232,6 @@ export function decodeProfile(profile: Fields): Profile {
     historyCount: integerPart('history.count'),
     thresholds: decodeThresholds(parameters, placeOf),
     ...(protection.length > 0 && { protection: Object.fromEntries(protection) }),
-    parameterNames: [...parameters.keys()],
+    parameterNames: Array.from(parameters.keys(), withoutHeaderValue),
   };
 }

@@ -93,6 +93,8 @@ export interface Profile {
   readonly pollingUrl: string;
   /** The credentials of that URL as an `Authorization` header, if it has any. Never log or serve it. */
   readonly pollingAuthorization?: string;
+  /** `health.polling.header.NAME`. Absent if there is none. */
+  readonly pollingHeaders?: readonly PollHeader[];
   /** `health.service.url`, split in the same way. Absent if it is not set. */
   readonly service?: ServiceUrl;
   /** `health.polling.format` as given; empty means `astats`. */
@@ -116,12 +118,21 @@ export interface ServiceUrl {
   readonly url: string;
   /** The credentials of the URL as an `Authorization` header, if it has any. Never log or serve it. */
   readonly authorization?: string;
+  /** `health.service.header.NAME`. Absent if there is none. */
+  readonly headers?: readonly PollHeader[];
   /** `health.service.host`, which replaces the cache's FQDN as `Host` header and TLS name. */
   readonly host?: string;
   /** `health.service.status`, as `parseStatuses` returns it. */
   readonly statuses?: readonly string[];
   /** `health.service.body`. */
   readonly body?: string;
+}
+
+/** A request header that a profile adds to polls. */
+export interface PollHeader {
+  readonly name: string;
+  /** Never log or serve it. */
+  readonly value: string;
 }
 
 export type Comparator = '=' | '>' | '<' | '>=' | '<=';

@@ -25,6 +25,12 @@ export const SITE_PREFIX = 'distributed_polling.site.';
 /** Prefix of threshold parameters. A statistic's name follows. */
 export const THRESHOLD_PREFIX = 'health.threshold.';
 
+/** Prefixes of the parameters that add a request header for each URL. The header's name follows. */
+export const HEADER_PREFIXES = {
+  polling: 'health.polling.header.',
+  service: 'health.service.header.',
+} as const;
+
 /** The parameters of the caches' profiles that docs/concepts/protections.md explains. */
 export const PROTECTION_PARAMETERS = [
   'health.min.available.percent',

@@ -5,6 +5,7 @@ import { decodeMonitoring, MonitoringError } from '../../common/snapshot/decode-
 import {
   CACHE_PARAMETERS,
   CACHEGROUPS_PREFIX,
+  HEADER_PREFIXES,
   MONITOR_PARAMETERS,
   type ParameterValue,
   SITE_PREFIX,
@@ -37,7 +38,14 @@ describe('docs/reference/profile-parameters.md lists exactly', () => {
       'parameters of the monitors',
       [...MONITOR_PARAMETERS, `${CACHEGROUPS_PREFIX}GROUP`, `${SITE_PREFIX}NAME`],
     ],
-    ['parameters of the caches', [...CACHE_PARAMETERS, `${THRESHOLD_PREFIX}STATISTIC`]],
+    [
+      'parameters of the caches',
+      [
+        ...CACHE_PARAMETERS,
+        `${THRESHOLD_PREFIX}STATISTIC`,
+        ...Object.values(HEADER_PREFIXES).map((prefix) => `${prefix}NAME`),
+      ],
+    ],
     ['computed statistics', COMPUTED_STATS],
   ];
   for (const [title, names] of tables)
@@ -75,7 +83,7 @@ describe('docs/reference/profile-parameters.md says whether a wrong value refuse
           assert.equal(lastColumn.includes('a whole number: config refused'), refusesOnlyNumbers);
           assert.equal(
             lastColumn.includes('config refused'),
-            [7, 'x'].some((value) => isRefused(title, name, value)),
+            [7, 'x', 'x\nx'].some((value) => isRefused(title, name, value)),
           );
         });
       }

@@ -4,10 +4,12 @@ import type { MonitoringConfig, Threshold } from '../../common/snapshot/monitori
 import {
   CACHE_PARAMETERS,
   CACHEGROUPS_PREFIX,
+  HEADER_PREFIXES,
   MONITOR_PARAMETERS,
   SITE_PREFIX,
   THRESHOLD_PREFIX,
 } from '../../common/snapshot/parameters.ts';
+import { HEADER_ADVICE, isMeantAsHeader } from '../../common/snapshot/poll-headers.ts';
 import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import { closestName } from '../../common/spelling.ts';
 import { withoutCredentialsInText } from '../../common/url-credentials.ts';
@@ -23,7 +25,7 @@ interface ProfileKind {
 const CACHES: ProfileKind = {
   place: "the caches' profiles, config file rascal.properties",
   names: CACHE_PARAMETERS,
-  prefixes: [THRESHOLD_PREFIX],
+  prefixes: [THRESHOLD_PREFIX, ...Object.values(HEADER_PREFIXES)],
 };
 
 const MONITORS: ProfileKind = {
@@ -74,13 +76,16 @@ export function parameterWarnings(monitoring: MonitoringConfig): readonly Warnin
 /** Only the parameters of distributed mode are case-insensitive. */
 const isKnown = (name: string, { names, prefixes }: ProfileKind): boolean =>
   names.includes(name) ||
-  prefixes.some((prefix) => (prefix === THRESHOLD_PREFIX ? name : name.toLowerCase()).startsWith(prefix));
+  prefixes.some((prefix) =>
+    (MONITORS.prefixes.includes(prefix) ? name.toLowerCase() : name).startsWith(prefix),
+  );
 
 /** Returns a warning for a misplaced or misspelled parameter. It ignores the parameters of other programs. */
 function nameProblem(name: string, own: ProfileKind, other: ProfileKind): string | null {
   if (isKnown(name, own) || HARMLESS.has(name)) return null;
   if (isKnown(name, other)) return `${name} has no effect here: it belongs in ${other.place}`;
   const unknown = `${name} is unknown and has no effect`;
+  if (isMeantAsHeader(name)) return `${unknown}: in ${CACHES.place}, ${HEADER_ADVICE}`;
   const meant = meantName(name, own);
   if (meant !== null) return `${unknown}: did you mean ${meant}?`;
   const meantThere = meantName(name, other);

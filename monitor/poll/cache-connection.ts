@@ -23,20 +23,12 @@ import { ResponseError } from './fetch-failure.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
 import type { PathTime } from './path-time.ts';
 import { type RequestTarget, redirectedTo } from './redirect.ts';
+import { GZIP_HEADER, type RequestOptions, requestText } from './request-text.ts';
 import { ResponseParser } from './response-parser.ts';
 
-export interface ConnectionOptions {
-  readonly url: string;
-  /** The `Host` header; if empty, the URL's host is used. The certificate must name either of the two. */
-  readonly fqdn: string;
-  /** The `Authorization` header, if any. */
-  readonly authorization?: string | undefined;
-  readonly accept: string;
-  /** More lines of the request header. They are not checked, so they must be constants. */
-  readonly headerLines?: readonly string[];
+export interface ConnectionOptions extends RequestOptions {
   /** Called for each request. Defaults to true. */
   readonly asksForGzip?: (() => boolean) | undefined;
-  readonly userAgent: string;
   /** Covers connecting, headers and body together. */
   readonly timeoutMs: number;
   /** The path to a far cache, whose time is added to the timeout. */
@@ -45,7 +37,6 @@ export interface ConnectionOptions {
   readonly expects?: Expectations;
   /** Applies before and after decompression. */
   readonly maxBodyBytes: number;
-  readonly keepAlive: boolean;
   /** A connection that was idle for longer is not reused. */
   readonly idleMs: number;
   /** Learns when the server closes an idle connection. */
@@ -65,8 +56,6 @@ export interface ConnectionOptions {
   readonly aliases?: () => readonly string[];
   /** Earlier requests of this poll that were redirected. */
   readonly before?: readonly RequestTarget[];
-  /** The `Host` header after a redirect. Defaults to `fqdn`. */
-  readonly host?: string;
 }
 
 /** All sockets read into this buffer, so that a read allocates nothing. */
@@ -82,8 +71,6 @@ const TCP_KEEP_ALIVE_MS = 60_000;
 /** A certificate that ends within `RENEWAL_MS` is read again this often. */
 const CERTIFICATE_RECHECK_MS = 600_000;
 const RENEWAL_MS = 30 * 86_400_000;
-
-const GZIP_HEADER = 'accept-encoding: gzip';
 
 /** An exchange that waits for a socket, and the parser of its response. */
 class Awaiting {
@@ -142,7 +129,7 @@ export class CacheConnection implements ExchangeConnection {
     this.timers = options.timers ?? systemTimers;
     this.stalls = options.stalls;
     this.budget = options.budget ?? cacheBodies;
-    this.#request = requestOf(options);
+    this.#request = requestText(options);
     const host = hostOf(options.url);
     this.#name = isIP(host) === 0 ? host : null;
   }
@@ -200,9 +187,9 @@ export class CacheConnection implements ExchangeConnection {
   }
 
   follow(location: string): ExchangeConnection | string | null {
-    const { url, fqdn, host = fqdn, authorization, aliases, before = [] } = this.#options;
+    const { url, fqdn, host = fqdn, authorization, headers, aliases, before = [] } = this.#options;
     if (aliases === undefined) return null;
-    const from = { url, host, authorization };
+    const from = { url, host, authorization, headers };
     const target = redirectedTo(location, from, before, aliases());
     if (typeof target === 'string') return target;
     if (this.#redirected?.url === target.url && this.#redirected.#options.host === target.host)
@@ -212,6 +199,7 @@ export class CacheConnection implements ExchangeConnection {
       ...this.#options,
       ...target,
       authorization: target.authorization,
+      headers: target.headers,
       before: [...before, from],
     });
     return this.#redirected;
@@ -353,30 +341,3 @@ const isIssuedTo = (host: string, certificate: PeerCertificate): boolean =>
   isIP(host) === 0
     ? checkServerIdentity(host, certificate) === undefined
     : new X509Certificate(certificate.raw).checkIP(host) !== undefined;
-
-const HEADER_VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
-
-function requestOf({
-  url,
-  fqdn,
-  host = fqdn,
-  authorization,
-  accept,
-  headerLines = [],
-  userAgent,
-  keepAlive,
-}: ConnectionOptions): string | null {
-  if (![host, accept, userAgent].every((value) => HEADER_VALUE.test(value))) return null;
-  const target = new URL(url);
-  return [
-    `GET ${target.pathname}${target.search} HTTP/1.1`,
-    `host: ${host === '' ? target.host : host}`,
-    `connection: ${keepAlive ? 'keep-alive' : 'close'}`,
-    `user-agent: ${userAgent}`,
-    `accept: ${accept}`,
-    GZIP_HEADER,
-    ...headerLines,
-    ...(authorization === undefined ? [] : [`authorization: ${authorization}`]),
-    '\r\n',
-  ].join('\r\n');
-}

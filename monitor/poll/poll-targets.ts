@@ -3,10 +3,12 @@ import { type Probe, planProbes } from '../../common/snapshot/cache-probes.ts';
 import {
   type CacheServer,
   type MonitoringConfig,
+  type PollHeader,
   type Profile,
   parseServerStatus,
   type ServerStatus,
 } from '../../common/snapshot/monitoring.ts';
+import { headersKey } from '../../common/snapshot/poll-headers.ts';
 import type { PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { Warning } from '../../common/snapshot/warning.ts';
 import { POLLING_FORMATS } from '../../common/traffic-ops/cache-probes.ts';
@@ -20,6 +22,8 @@ export interface PollTarget {
   readonly fqdn: string;
   /** The `Authorization` header, if the polling URL has credentials. Never log it. */
   readonly authorization?: string | undefined;
+  /** The profile's headers for the polling URL, if it has any. */
+  readonly headers?: readonly PollHeader[] | undefined;
   /** Payload format, named as in the profile. */
   readonly format: string;
   /** Covers the whole poll, from connecting to the last byte. */
@@ -81,6 +85,7 @@ export const sameTarget = (a: PollTarget, b: PollTarget): boolean =>
   (a.cache === b.cache &&
     a.fqdn === b.fqdn &&
     a.authorization === b.authorization &&
+    headersKey(a.headers) === headersKey(b.headers) &&
     a.format === b.format &&
     a.timeoutMs === b.timeoutMs &&
     a.isFar === b.isFar &&
@@ -93,6 +98,7 @@ const sameProbe = (a: Probe, b: Probe | undefined): boolean =>
   a.service?.url === b.service?.url &&
   a.service?.host === b.service?.host &&
   a.service?.authorization === b.service?.authorization &&
+  headersKey(a.service?.headers) === headersKey(b.service?.headers) &&
   a.service?.statuses?.join() === b.service?.statuses?.join() &&
   a.service?.body === b.service?.body &&
   (a.kind === 'noop' || (b.kind === 'http' && a.url === b.url));
@@ -101,6 +107,7 @@ const targetOf = (server: CacheServer, profile: Profile, probes: readonly Probe[
   cache: server.name,
   fqdn: server.fqdn,
   ...(profile.pollingAuthorization === undefined ? {} : { authorization: profile.pollingAuthorization }),
+  ...(profile.pollingHeaders && { headers: profile.pollingHeaders }),
   format: profile.pollingFormat,
   timeoutMs: timeoutOf(profile),
   // A copy saves memory: V8 reserves room for more elements in an array that grew.

@@ -33,7 +33,7 @@ const NO_REQUEST: ProbeConnection = {
 };
 
 export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOptions): ProbeConnection {
-  const { fqdn, timeoutMs, authorization } = target;
+  const { fqdn, timeoutMs, authorization, headers } = target;
   // The two URLs may lead to servers with different habits.
   const closes = (): CloseHints | undefined =>
     options.hints && new CloseHints(options.hints, (options.timers ?? systemTimers).now());
@@ -46,6 +46,7 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
           fqdn,
           timeoutMs,
           authorization,
+          ...(headers && { headers }),
           closes: closes(),
           aliases: () => aliasesOf(target),
           asksForGzip: mayCrashOnGzip(target, probe.url)

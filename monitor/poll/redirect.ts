@@ -1,4 +1,5 @@
 import { bareName } from '../../common/final-dot.ts';
+import type { PollHeader } from '../../common/snapshot/monitoring.ts';
 import type { PollTarget } from './poll-targets.ts';
 
 /** One request of a poll. */
@@ -9,6 +10,8 @@ export interface RequestTarget {
   readonly host: string;
   /** `Authorization` header. */
   readonly authorization?: string | undefined;
+  /** The headers of the profile. */
+  readonly headers?: readonly PollHeader[] | undefined;
 }
 
 /** The limit of Go's HTTP client. */
@@ -43,12 +46,14 @@ export function redirectedTo(
   const name = bareName(target.hostname);
   if (![polled.hostname, ...aliases].some((known) => bareName(known) === name))
     return `redirect to another host, ${name.slice(0, MAX_NAME_LENGTH)}, is not followed`;
-  // As in Go, a relative redirect keeps the headers.
+  // As in Go, a relative redirect keeps the Host header and the password.
   const isRelative = !URL.canParse(location);
   const host = isRelative ? from.host : target.host;
   const isSameServer = target.protocol === polled.protocol && target.port === polled.port;
   const isSameOrigin = isSameServer && name === bareName(polled.hostname);
   const authorization = isRelative && isSameOrigin ? from.authorization : undefined;
+  // Another port may belong to another program, and another scheme may send them unencrypted.
+  const headers = isSameServer ? from.headers : undefined;
   target.username = '';
   target.password = '';
   target.hostname = polled.hostname;
@@ -57,7 +62,7 @@ export function redirectedTo(
   const requests = [...before, from];
   if (requests.some((request) => request.url === url && request.host === host)) return 'redirect loop';
   return requests.length < MAX_REQUESTS
-    ? { url, host, ...(authorization === undefined ? {} : { authorization }) }
+    ? { url, host, ...(authorization === undefined ? {} : { authorization }), ...(headers && { headers }) }
     : `stopped after ${MAX_REQUESTS} redirects`;
 }
 

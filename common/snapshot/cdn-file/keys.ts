@@ -6,6 +6,7 @@ import { splitUrl } from '../../url-credentials.ts';
 import {
   CACHEGROUPS_PREFIX,
   type CacheParameter,
+  HEADER_PREFIXES,
   isTimeStat,
   MEASURED_STATS,
   type MonitorParameter,
@@ -223,6 +224,16 @@ const timeThreshold: Key = {
   },
 };
 
+/** `readHeaders` checks the name and the value. */
+const header = (parameter: CacheParameter): Key => ({
+  ...valid(
+    `A request header for ${parameter}. Its value may have \${${SECRET_PREFIX}NAME}.`,
+    'a string, in quotes if it has special characters',
+    (text) => text !== '',
+  ),
+  isSecret: true,
+});
+
 export const PROFILE_KEYS: Keys = {
   named: {
     ...({
@@ -235,7 +246,7 @@ export const PROFILE_KEYS: Keys = {
       'health.service.url': url('Must return 2xx or 3xx, or one of health.service.status.'),
       'health.service.status': {
         ...valid(
-          'The status codes that pass. Default: 2xx, 3xx.',
+          'The status codes that pass, such as 204, 2xx or 200-399. Default: 2xx, 3xx.',
           STATUSES_RULE,
           (text) => parseStatuses(text) !== undefined,
         ),
@@ -273,7 +284,11 @@ export const PROFILE_KEYS: Keys = {
       MEASURED_STATS.map((stat) => [THRESHOLD_PREFIX + stat, isTimeStat(stat) ? timeThreshold : threshold]),
     ),
   },
-  prefixed: { [THRESHOLD_PREFIX]: threshold },
+  prefixed: {
+    [THRESHOLD_PREFIX]: threshold,
+    [HEADER_PREFIXES.polling]: header('health.polling.url'),
+    [HEADER_PREFIXES.service]: header('health.service.url'),
+  },
 };
 
 export const PARAMETER_KEYS: Keys = {

@@ -1,7 +1,9 @@
 /** Reads the tree of a CDN file into the lists of a monitoring config, as Traffic Ops would send them. */
 import { isIPv6 } from 'node:net';
 import { closestName } from '../../spelling.ts';
+import { splitUrl } from '../../url-credentials.ts';
 import { isTimeStat, THRESHOLD_PREFIX } from '../parameters.ts';
+import { readHeaders } from '../poll-headers.ts';
 import {
   CACHE_KEYS,
   CACHEGROUP_KEYS,
@@ -89,6 +91,12 @@ function readProfile(reader: TreeReader, entry: Entry) {
       for (const [key, { line }] of entries)
         if (needsPayload(key) && !['noop', 'none'].includes(String(values.get(key))))
           reader.refuse(line, `${key} of ${owner} needs health.polling.url: add that, or remove this key`);
+  }
+  for (const url of ['polling', 'service'] as const) {
+    const { credentials } = splitUrl(String(values.get(`health.${url}.url`) ?? ''));
+    readHeaders(url, values, credentials !== null, (key, problem) =>
+      reader.refuse(entries.get(key)?.line ?? entry.line, `${key} of ${owner} ${problem}`),
+    );
   }
   const lifeOnly = { 'health.polling.type': 'noop', 'health.polling.format': 'none' };
   return {

@@ -26,12 +26,23 @@ export function translateCdnFile(text: string, options: TranslationOptions): Tra
   }
 }
 
-/** Between braces, YAML ends an unquoted URL at a comma. Messages would quote the rest of its password as a key. */
+const UNQUOTED_HEADER = /\bhealth\.(?:\w+\.)?headers?\b[\w.-]{0,200}(?![\w.-]|(?:["']:\s*|:\s+)["'])/i;
+
+/** Without a space after `url:`, the key ends at a colon and a space in the password. */
+const URL_AS_KEY = /^\s*[\w.]*url:\S.*?:\s+[*!&[{]/i;
+
+/**
+ * YAML may take a part of an unquoted URL or header for a key, an alias or a tag, for example after a comma between
+ * braces. Messages would quote that part of its secret.
+ */
 function withoutSplitPasswords(problems: readonly YamlError[], text: string): readonly string[] {
   const lines = text.split(/\r\n?|\n/, problems.at(-1)?.line);
   const shown = problems.map(({ line, message }) => {
-    const [url = ''] = /url["']?:\s+[^\s"'].*/i.exec(lines[line - 1] ?? '') ?? [];
-    return /^[^,]*,.*@/.test(url)
+    const typed = lines[line - 1] ?? '';
+    if (UNQUOTED_HEADER.test(typed) && !/\.header/i.test(message))
+      return `line ${line}: cannot read this line, which may have a secret; put the values of its headers in quotes`;
+    const [url = ''] = /url["']?:\s+[^\s"'].*/i.exec(typed) ?? [];
+    return /^[^,]*,.*@/.test(url) || URL_AS_KEY.test(typed)
       ? `line ${line}: cannot read this line, which may have a password; put its URLs in quotes`
       : message;
   });

@@ -4,6 +4,7 @@ import { someNames, truncated } from '../../message-text.ts';
 import { closestName } from '../../spelling.ts';
 import { UNDECODABLE } from '../../text-encoding.ts';
 import { withoutCredentialsInText } from '../../url-credentials.ts';
+import { HEADER_ADVICE, isMeantAsHeader, withoutHeaderValue } from '../poll-headers.ts';
 import { MAX_CACHES } from './cdn-file.ts';
 import { isName, type Key, type Keys, NAME_RULE, type Value } from './keys.ts';
 import { type Entry, YamlError, type YamlNode } from './yaml-tree.ts';
@@ -24,9 +25,9 @@ export interface Fields {
   readonly isClean: boolean;
 }
 
-/** Quotes a text of the file for a message. It may be a URL in the wrong place. */
+/** Quotes a text of the file for a message. It may be a URL or a header in the wrong place. */
 export function quoted(text: string): string {
-  return JSON.stringify(truncated(withoutCredentialsInText(text), 80));
+  return JSON.stringify(truncated(withoutCredentialsInText(withoutHeaderValue(text)), 80));
 }
 
 export class TreeReader {
@@ -74,7 +75,7 @@ export class TreeReader {
     for (const entry of this.#entriesOf(mapping, owner)) {
       if (keys.ignored?.test(entry.key)) continue;
       const { line } = entry;
-      const [name, key] = lookUp(entry.key, keys, sections);
+      const [name, key] = lookUp(withoutHeaderValue(entry.key), keys, sections);
       const first = entries.get(name ?? '');
       if (name === undefined)
         this.refuse(line, unknownKey(entry.key, owner, [...Object.keys(keys.named), ...sections]));
@@ -140,6 +141,8 @@ function lookUp(typed: string, { named, prefixed = {} }: Keys, sections: readonl
 }
 
 function unknownKey(typed: string, owner: string, known: readonly string[]): string {
+  if (isMeantAsHeader(typed))
+    return `${owner} has the unknown key ${quoted(typed)}: in a profile, ${HEADER_ADVICE}`;
   const meant = closestName(typed, known);
   // Without a space, YAML takes the value for a part of the key. It may have a password.
   const [start = '', ...rest] = typed.split(/[:=]/);

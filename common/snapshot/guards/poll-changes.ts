@@ -5,6 +5,7 @@ import { getOrCreate } from '../../maps.ts';
 import { hasSameCaches, newNames } from '../cache-identity.ts';
 import { withHttpsPorts } from '../cr-config.ts';
 import { type CacheServer, type Profile, parseServerStatus, type Snapshot } from '../monitoring.ts';
+import { headersKey } from '../poll-headers.ts';
 import { newStatusOf, stopsPolls } from './shrink-guard.ts';
 
 export type Documents = Pick<Snapshot, 'monitoring' | 'crConfig'>;
@@ -25,9 +26,11 @@ type Setting = string | undefined;
 /** The parameters that decide how a cache is polled, each with its value. */
 const PROFILE_SETTINGS: Readonly<Record<string, (profile: Profile) => Setting>> = {
   'health.polling.url': ({ pollingUrl, pollingAuthorization }) => `${pollingUrl} ${pollingAuthorization}`,
+  'the headers of health.polling.url': ({ pollingHeaders }) => headersKey(pollingHeaders),
   'health.polling.format': ({ pollingFormat }) => pollingFormat,
   'health.polling.type': ({ pollingType }) => pollingType,
   'health.service.url': ({ service }) => `${service?.url} ${service?.authorization}`,
+  'the headers of health.service.url': ({ service }) => headersKey(service?.headers),
   'health.service.host': ({ service }) => `${service?.host}`,
   'health.service.status': ({ service }) => service?.statuses?.join(),
   'health.service.body': ({ service }) => service?.body,

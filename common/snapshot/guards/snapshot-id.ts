@@ -14,15 +14,17 @@ export const snapshotId = ({ monitoring, crConfig }: Documents): string =>
 /** Returns the date in a snapshot's ID. That of a CDN file is NaN, and so neither older nor newer than any other. */
 export const dateOfId = (id: string): number => Number(id);
 
-/** It leaves out passwords, because monitors serve it. */
+/** It leaves out passwords and the values of headers, because monitors serve it. */
 function contentHash({ caches, monitors, cachegroups, profiles, parameters }: MonitoringConfig): string {
   const shown = [...profiles.values()].map(
-    ({ pollingAuthorization, parameterNames, service, ...profile }) => ({
+    ({ pollingAuthorization, pollingHeaders, parameterNames, service, ...profile }) => ({
       ...profile,
       thresholds: profile.thresholds.map((one) => JSON.stringify(one)).sort(),
       service: [service?.url, service?.host],
       statuses: service?.statuses,
       body: service?.body,
+      pollingHeaders: pollingHeaders?.map(({ name }) => name),
+      serviceHeaders: service?.headers?.map(({ name }) => name),
     }),
   );
   const entries = [...caches.values(), ...monitors.values(), ...cachegroups, ...shown, ...parameters];

@@ -43,6 +43,10 @@ describe('parameters without effect', () => {
     ['heartbeat.polling.interval', /belongs in the monitors' profile/],
     ['heartbeat.poling.interval', /did you mean heartbeat.polling.interval, in the monitors' profile/],
     ['health.service.host', /has no effect without health.service.url/],
+    ['health.service.header.X', /has no effect without health.service.url/],
+    ['health.polling.header.X', /^$/],
+    ['health.polling.headers.X', /write each header as health.polling.header.NAME/],
+    ['Health.Polling.Header.X', /write each header as health.polling.header.NAME/],
     ['health.magic', /unknown and has no effect; correct or remove it/],
   ];
   for (const [name, warning] of names) test(`include "${name}"`, () => assert.match(ofNames(name), warning));

@@ -120,6 +120,17 @@ it('shows no URL and no credentials', () => {
   ]);
 });
 
+it('names a changed header without its values', () => {
+  const withToken = (value: string) => {
+    const headers = [{ name: 'X-Token', value }];
+    return { profiles: [profile({ pollingHeaders: headers, service: { url: 'u', headers } })] };
+  };
+  assert.deepEqual(changes({ caches: edges(1), ...withToken('a') }, withToken('b')), [
+    'health.polling.header.X-Token changed in profile EDGE1 (1 cache)',
+    'health.service.header.X-Token changed in profile EDGE1 (1 cache)',
+  ]);
+});
+
 it('stays short if every cache changes in its own way', () => {
   const caches = edges(1000).map((cache, index) => ({ ...cache, fqdn: `${'x'.repeat(40)}${index}` }));
   const lines = changes({ caches: edges(1000) }, { caches, deliveryServices: ['a'] });

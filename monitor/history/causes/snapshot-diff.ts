@@ -7,9 +7,15 @@ import type {
   MonitoringConfig,
   MonitorServer,
   NetworkInterface,
+  PollHeader,
   Profile,
 } from '../../../common/snapshot/monitoring.ts';
-import { CACHEGROUPS_PREFIX, MONITOR_PARAMETERS, SITE_PREFIX } from '../../../common/snapshot/parameters.ts';
+import {
+  CACHEGROUPS_PREFIX,
+  HEADER_PREFIXES,
+  MONITOR_PARAMETERS,
+  SITE_PREFIX,
+} from '../../../common/snapshot/parameters.ts';
 import { MAX_LINES, oneLine, otherNames, someNames } from './texts.ts';
 
 /** The settings of one thing, keyed by their names for people. Undefined means that it is not set. */
@@ -37,7 +43,9 @@ const MAX_LINES_PER_KIND = 5;
 const MAX_VALUE_LENGTH = 60;
 
 /** URLs may hold credentials, even in their query, so their values are never shown. */
-const isSecret = (setting: string): boolean => setting.endsWith('.url') || setting.startsWith(SITE_PREFIX);
+const isSecret = (setting: string): boolean =>
+  setting.endsWith('.url') ||
+  [SITE_PREFIX, ...Object.values(HEADER_PREFIXES)].some((prefix) => setting.startsWith(prefix));
 
 /**
  * Returns one line per change, with those first that are most likely to take caches down. While there is room,
@@ -175,6 +183,9 @@ const thresholdsOf = ({ thresholds }: Profile): Values =>
     thresholds.map(({ stat, comparator, value }) => [`threshold ${stat}`, comparator + value]),
   );
 
+const headerValues = (prefix: string, headers: readonly PollHeader[] = []): Values =>
+  Object.fromEntries(headers.map(({ name, value }) => [prefix + name, value]));
+
 const profileValues = (profile: Profile): Values => ({
   'health.polling.url': profile.pollingUrl || undefined,
   'credentials of health.polling.url': profile.pollingAuthorization,
@@ -183,6 +194,8 @@ const profileValues = (profile: Profile): Values => ({
   'health.service.status': profile.service?.statuses?.join(', '),
   'health.service.body': profile.service?.body,
   'credentials of health.service.url': profile.service?.authorization,
+  ...headerValues(HEADER_PREFIXES.polling, profile.pollingHeaders),
+  ...headerValues(HEADER_PREFIXES.service, profile.service?.headers),
   'health.polling.format': profile.pollingFormat || undefined,
   'health.polling.type': profile.pollingType || undefined,
   'health.connection.timeout': profile.connectionTimeoutMs || undefined,
