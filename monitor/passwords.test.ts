@@ -100,7 +100,7 @@ describe('a password in a URL', () => {
         assertHidden(JSON.stringify(translateCdnFile(`profiles:\n  default:\n    ${profile}`, options)));
       }
     });
-    const examples: [string, string][] = [[`http://mon: !${CORE} @\${hostname}/x`, CORE]];
+    const examples: [string, string][] = [[`http://mon: !${CORE} x@\${hostname}/x`, CORE]];
     await fc.assert(property, { ...randomRuns(300, 20_000), examples });
   });
 
