@@ -6,6 +6,7 @@ import type { MonitorContext } from './fleet/context.ts';
 import { HEALTHY } from './health/cause.ts';
 import { createLogs } from './log/logs.ts';
 import { Monitoring, type ReceivedSnapshot } from './monitoring.ts';
+import { FollowedNames } from './pipeline/followed-names.ts';
 import { refused } from './pipeline/testing/polling.ts';
 import { Statistics } from './stats/statistics.ts';
 import { cacheServer, settings, snapshotOf } from './testing/configs.ts';
@@ -35,6 +36,12 @@ function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
   const monitoring = new Monitoring(context, {
     version: '1',
     statistics: new Statistics(self, ignore),
+    names: new FollowedNames({
+      log: context.logs.for('poll'),
+      backupFile: () => '',
+      poll: assert.fail,
+      pollerOf: assert.fail,
+    }),
     fill: (config) => config,
     fetchSnapshot: ignore,
     ownReport: assert.fail,

@@ -25,6 +25,7 @@ import type { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
+import type { FollowedNames } from './pipeline/followed-names.ts';
 import { HoldFile } from './pipeline/hold-file.ts';
 import { familiesOfHost } from './pipeline/host-families.ts';
 import type { PollProcessor } from './pipeline/poll-processor.ts';
@@ -43,6 +44,7 @@ export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
 export interface MonitoringOptions {
   readonly version: string;
   readonly statistics: Statistics;
+  readonly names: Pick<FollowedNames, 'caches' | 'followHosts'>;
   /** Adds the addresses and passwords that only this monitor has. */
   readonly fill: (config: MonitoringConfig) => MonitoringConfig;
   readonly ownReport: () => OwnReport;
@@ -76,6 +78,7 @@ export class Monitoring implements MonitorParts {
   readonly #gate: ReadinessGate;
   readonly #context: MonitorContext;
   readonly #fill: MonitoringOptions['fill'];
+  readonly #names: MonitoringOptions['names'];
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
   /** The latest snapshot received. In distributed mode it is applied only once an assignment exists. */
   #latest: ReceivedSnapshot | null = null;
@@ -87,6 +90,7 @@ export class Monitoring implements MonitorParts {
     const { self, userAgent, startedMs, settings, siteFiles, logs, onEvent, onFault } = context;
     this.#context = context;
     this.#fill = options.fill;
+    this.#names = options.names;
     this.statistics = statistics;
     this.links = new Links({
       self,
@@ -246,6 +250,7 @@ export class Monitoring implements MonitorParts {
       links,
       states,
       isDistributed,
+      addresses: this.#names.caches,
       fetchSnapshot,
       onFault,
       log: logs.for('config'),
@@ -340,6 +345,9 @@ export class Monitoring implements MonitorParts {
     const elsewhere = this.#polledElsewhere;
     const own = targets.filter(({ cache }) => !elsewhere.has(cache));
     const others = targets.filter(({ cache }) => elsewhere.has(cache));
+    const exporters = own.filter(({ cache }) => caches.monitoring.caches.get(cache)?.managementAddress);
+    const urls = exporters.flatMap(({ probes: [probe] }) => (probe?.kind === 'http' ? probe.url : []));
+    this.#names.followHosts([...this.snapshots.monitorUrls, ...urls]);
     growIfLarge(own.length, caches.settings.statPolling);
     this.protectionLoop.restoreHolds();
     return this.polling.apply(caches, { own, others });

@@ -51,7 +51,9 @@ export class TrafficMonitor {
     this.#access = new CacheAccess({
       settings: () => this.#settings.monitor,
       environment: process.env,
+      userAgent: formatUserAgent(identity),
       log: logs.for('poll'),
+      pollerOf: (cache) => this.monitoring.snapshots.pollerOf(cache),
       onChange: () => this.monitoring.applyAgain(),
     });
     const { site } = settings.monitor;
@@ -179,7 +181,7 @@ export class TrafficMonitor {
         isReleased: (id) => sync.isReleased(id),
       },
       onSnapshot: async (received) => {
-        await this.#access.follow(received.snapshot.monitoring);
+        await this.#access.names.followCaches(received.snapshot.monitoring);
         this.monitoring.receive(received);
       },
       onFeedEvent: (event) => this.monitoring.causes.feedEvent(event),
@@ -206,6 +208,7 @@ export class TrafficMonitor {
     const historyBytes = getHeapStatistics().heap_size_limit * HISTORY_HEAP_SHARE;
     return new Monitoring(context, {
       version: identity.version,
+      names: this.#access.names,
       fill: (config) => this.#access.fill(config),
       statistics: new Statistics(context.self, context.onEvent, historyBytes),
       fetchSnapshot: () => this.#snapshots.feed.pollSoon(),
@@ -261,6 +264,7 @@ export class TrafficMonitor {
       starts: monitoring.causes.starts,
       settings: () => this.#settings,
       snapshots: monitoring.snapshots,
+      names: () => this.#access.names.status,
       snapshot: () => monitoring.snapshots.moves.published,
       trafficOps: () => feed.status,
       history: () => feed.history(),

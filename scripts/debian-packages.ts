@@ -42,8 +42,8 @@ export const debianPackages: readonly DebianPackage[] = [
   },
   { name: 'varnish', neededBy: 'e2e/other-caches: a real cache' },
   { name: 'prometheus-node-exporter', neededBy: 'e2e/other-caches: load and interfaces of a real machine' },
-  { name: 'pdns-server', neededBy: 'e2e/other-caches: DNS answers that follow the verdicts' },
-  { name: 'pdns-backend-bind', neededBy: 'e2e/other-caches: zone files for PowerDNS' },
+  { name: 'pdns-server', neededBy: 'e2e/other-caches, e2e/names: a real name server' },
+  { name: 'pdns-backend-bind', neededBy: 'e2e/other-caches, e2e/names: zone files for PowerDNS' },
   { name: 'wrk', neededBy: 'bench: load on CrStates' },
 ];
 

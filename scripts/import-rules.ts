@@ -40,6 +40,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     '.',
   ],
   'monitor/history': ['.', 'causes', 'recording'],
+  'monitor/pipeline': ['names', '.'],
   'monitor/serve': ['http', 'statistics', '.', 'metrics web-ui', 'fleet', 'routing'],
   'monitor/stats': ['history', '.'],
   'monitor/ui': ['page', '.'],

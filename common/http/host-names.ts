@@ -1,8 +1,7 @@
 import type { LookupAddress } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
-import { codeOf } from '../log.ts';
 import { systemTimers, type Timers } from '../time.ts';
-import { resolveName } from './system-resolver.ts';
+import { isUnknownName, resolveName } from './system-resolver.ts';
 
 /** A connection waits this long for a lookup before it uses the last known addresses. */
 export const LOOKUP_PATIENCE_MS = 300;
@@ -28,6 +27,8 @@ interface KnownName {
  * time. While the name server is slow or down, the last known addresses are used.
  */
 export class HostNames {
+  /** Returns the addresses that replace a lookup, if the program follows this name by itself and has any. */
+  chosen: (name: string) => readonly string[] = () => [];
   readonly #resolve: (name: string) => Promise<readonly LookupAddress[]>;
   readonly #timers: Timers;
   readonly #names = new Map<string, KnownName>();
@@ -99,6 +100,11 @@ export class HostNames {
   }
 
   #lookUp(name: string, known: KnownName): Promise<readonly LookupAddress[]> {
+    const chosen = this.chosen(name).map((address) => ({ address, family: isIP(address) }));
+    if (chosen.length > 0) {
+      if (known.checked.length === 0) known.checked = chosen;
+      return Promise.resolve(chosen);
+    }
     known.running ??= this.#resolve(name).then(
       (addresses) => {
         known.running = null;
@@ -115,9 +121,6 @@ export class HostNames {
     return known.running;
   }
 }
-
-/** Returns true if the name server answered that the name does not exist. */
-const isUnknownName = (error: unknown): boolean => codeOf(error) === 'ENOTFOUND';
 
 /** Shared by the whole process, so that all connections to a host share its lookup. */
 export const hostNames = new HostNames(resolveName);

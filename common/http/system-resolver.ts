@@ -5,6 +5,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import dns, { type LookupAddress, type LookupAllOptions } from 'node:dns';
+import { codeOf } from '../log.ts';
 
 /** Half of libuv's default thread pool. */
 const OWN_THREADS = 2;
@@ -80,10 +81,13 @@ const queue = new Set<() => void>();
 
 /**
  * Returns the addresses of a name. Slow lookups of other names delay it by a fraction of a second at most.
- * @param hints by default as when Node.js connects: only the IP families that this host has
+ * @param wanted by default as when Node.js connects: only the IP families that this host has
  */
-export function resolveName(name: string, hints = dns.ADDRCONFIG): Promise<LookupAddress[]> {
-  const options: LookupAllOptions = { all: true, hints, order: dns.getDefaultResultOrder() };
+export function resolveName(
+  name: string,
+  wanted: Pick<LookupAllOptions, 'hints' | 'family'> = { hints: dns.ADDRCONFIG },
+): Promise<LookupAddress[]> {
+  const options: LookupAllOptions = { ...wanted, all: true, order: dns.getDefaultResultOrder() };
   if (running < OWN_THREADS) return resolveHere(name, options);
   return new Promise((resolve) => {
     const start = (resolver = resolveHere): void => {
@@ -95,6 +99,9 @@ export function resolveName(name: string, hints = dns.ADDRCONFIG): Promise<Looku
     queue.add(start);
   });
 }
+
+/** Returns true if the name server has answered that there is no such record. */
+export const isUnknownName = (error: unknown): boolean => codeOf(error) === 'ENOTFOUND';
 
 function resolveHere(name: string, options: LookupAllOptions): Promise<LookupAddress[]> {
   running++;

@@ -247,10 +247,9 @@ cachegroups:
     await near?.stop(0);
     fs.rmSync(at('near'), { recursive: true });
     await restartNear();
-    await untilText(async () => (await get('near', '/api/cache?name=edge-1')).text, /ENOTFOUND edge-1\.test/);
-    for (const name of ['edge-1', 'edge-2']) await untilHealth(name, /is available/);
+    await untilText(async () => (await get('near', '/api/overview')).text, /ENOTFOUND edge-1\.test/);
+    for (const name of ['edge-1', 'edge-2', NEW]) await untilHealth(name, /is available/);
     write('hosts', `${NEW} edge-1.test\n`);
-    await untilHealth(NEW, /is available/);
   });
 
   it('lead to the missing setting, and follow a password file', async () => {

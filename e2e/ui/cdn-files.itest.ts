@@ -10,7 +10,7 @@ import { httpServer } from '../../monitor/testing/servers.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
-test('the web UI names the monitors that have another CDN file', {
+test('the web UI names the monitors that have another CDN file, and the problems of host names', {
   skip: missingBrowser ?? false,
 }, async (t) => {
   const { folder, url } = await watchCdn(
@@ -22,9 +22,12 @@ test('the web UI names the monitors that have another CDN file', {
   t.after(() => browser.close());
   const { page } = await openPage(browser, url, desktop);
   assert.equal(await page.locator('#notice-files').isVisible(), false);
-  const json = { ...JSON.parse((await folder.get('/api/overview')).text), differingFiles: ['tm-2', '<b>'] };
+  assert.equal(await page.locator('#notice-names').isVisible(), false);
+  const problems = { differingFiles: ['tm-2', '<b>'], nameProblems: ['DNS has other addresses for <i>'] };
+  const json = { ...JSON.parse((await folder.get('/api/overview')).text), ...problems };
   await page.route('**/api/overview', (route) => route.fulfill({ json }));
   await page.locator('#notice-files', { hasText: 'differs from the copy on tm-2, <b>.' }).waitFor();
+  await page.locator('#notice-names', { hasText: 'Host names: DNS has other addresses for <i>.' }).waitFor();
 });
 
 test('a cache without an exporter shows the time of its service URL, and no load', {

@@ -30,6 +30,31 @@ const trialResult = object({
   failure: nullable(object({ lost: natural('The caches that would go down.'), reason: string(), cache })),
 });
 
+const addresses = list(string(), 'The addresses in use, at most one of each IP family.');
+
+const addressState = object(
+  {
+    id: string('A hash of `table`.'),
+    disputes: list(
+      object({
+        monitor: string(),
+        ageMs,
+        names: list(
+          tuple([
+            { name: string() },
+            { addresses },
+            { working: nullable(list(string(), 'Those that have passed a trial. Null if it tries none.')) },
+          ]),
+        ),
+      }),
+      'For each monitor, the names that another one has other addresses for.',
+    ),
+  },
+  {
+    table: list(tuple([{ name: string() }, { addresses }]), 'The host names of all caches that follow DNS.'),
+  },
+);
+
 export const snapshotState = object(
   {
     version: unchecked(integer()),
@@ -66,6 +91,7 @@ export const snapshotState = object(
       cachegroups: list(tuple([{ name: cachegroup }, { latitude: number() }, { longitude: number() }])),
     }),
     endpoints: list(tuple([{ cache }, { endpoint: string('Its addresses and ports.') }])),
+    addresses: addressState,
   },
 );
 
@@ -75,6 +101,7 @@ export const PARAMETERS = {
   news: 'A new value makes this monitor ask the others early.',
   since: 'Adds `caches`, as they have changed since this date.',
   copy: 'Adds the `endpoints` of this CDN file.',
+  table: 'Adds the `table` of `addresses`.',
 };
 
 export const snapshotStateRoute: RouteDescription = {
@@ -93,5 +120,6 @@ export type StateRequest = { readonly [Key in keyof typeof PARAMETERS]?: string 
 export type SnapshotState = TypeOf<typeof snapshotState>;
 export type TrialState = NonNullable<SnapshotState['trial']>;
 export type MonitorResult = Omit<TrialState['results'][number], 'ageMs'>;
+export type AddressState = TypeOf<typeof addressState>;
 export type FileInUse = NonNullable<SnapshotState['files']>[number];
 export type ChangedCaches = NonNullable<SnapshotState['caches']>;

@@ -57,6 +57,7 @@ const overview = object({
     string(),
     'One monitor for each other copy of the CDN file, if copies keep differing.',
   ),
+  nameProblems: list(string(), 'Failing lookups, and addresses that differ from DNS or other monitors.'),
   isTrafficOpsReachable: boolean(),
   trafficOpsError: nullable(string()),
   usingDummyTO,

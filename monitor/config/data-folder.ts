@@ -5,7 +5,7 @@ import { isDiskProblem, nullIfMissing, WRITE_RETRY_MS } from '../../common/files
 import { codeOf, messageOf } from '../../common/log.ts';
 import type { MonitorSettings } from './settings.ts';
 
-/** The history, the holds and the addresses of caches are saved beside these files. */
+/** The history, the holds and the addresses from DNS are saved beside these files. */
 export const backupFilesIn = (
   folder: string,
 ): Pick<MonitorSettings, 'crConfigBackupFile' | 'tmConfigBackupFile'> => ({

@@ -1,4 +1,3 @@
-import { isIP } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import { FileWatcher } from '../../common/file-watcher.ts';
 import type { Log } from '../../common/log.ts';
@@ -7,10 +6,11 @@ import { CacheSecrets } from '../config/cache-secrets.ts';
 import { CacheTls } from '../config/cache-tls.ts';
 import type { Environment } from '../config/read-settings.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import { CacheAddresses } from './cache-addresses.ts';
-import { SideFile } from './side-file.ts';
+import { FollowedNames, type FollowedNamesOptions } from './followed-names.ts';
+import { TrialPolls } from './trial-polls.ts';
 
-export interface CacheAccessOptions {
+export interface CacheAccessOptions extends Pick<FollowedNamesOptions, 'pollerOf'> {
+  readonly userAgent: string;
   readonly settings: () => MonitorSettings;
   readonly environment: Environment;
   readonly log: Log;
@@ -20,31 +20,22 @@ export interface CacheAccessOptions {
 
 /** Has what a monitor needs to reach the caches, beyond the snapshot: addresses, passwords and certificates. */
 export class CacheAccess {
-  readonly #options: CacheAccessOptions;
+  readonly names: FollowedNames;
   readonly #tls = new CacheTls();
   readonly #secrets: CacheSecrets;
-  readonly #addresses: CacheAddresses;
-  readonly #addressFile: SideFile;
   readonly #watchers: readonly FileWatcher[];
-  #saving = Promise.resolve();
+  readonly #end = new AbortController();
 
-  constructor(options: CacheAccessOptions) {
-    const { settings, environment, log, onChange } = options;
-    this.#options = options;
+  constructor({ settings, environment, userAgent, log, pollerOf, onChange }: CacheAccessOptions) {
     this.#secrets = new CacheSecrets(environment, log);
-    this.#addresses = new CacheAddresses({
-      log,
-      onChange: () => {
-        this.#saveAddresses();
-        onChange?.();
-      },
-    });
-    this.#addressFile = new SideFile({
-      name: 'addresses',
+    const trials = new TrialPolls(
+      { userAgent, settings, secureContext: () => this.secureContext },
+      this.#end.signal,
+    );
+    this.names = new FollowedNames({
+      ...{ log, pollerOf, onChange },
       backupFile: () => settings().tmConfigBackupFile,
-      log,
-      unread: 'caches that are listed by name wait for DNS',
-      unwritten: 'they stay in use, but a restart needs DNS',
+      poll: (cache, config) => trials.poll(cache, this.#secrets.fill(config)),
     });
     this.#watchers = [
       new FileWatcher({
@@ -61,7 +52,7 @@ export class CacheAccess {
         },
         onProblem: (reason) =>
           log.warning(
-            `cannot read cache_polling_secrets_dir: ${reason}; the last passwords stay in use; check the path and the permissions`,
+            `cannot read cache_polling_secrets_dir: ${reason}; the last secrets stay in use; check the path and the permissions`,
           ),
       }),
     ];
@@ -78,10 +69,7 @@ export class CacheAccess {
 
   /** Call it before the first snapshot. */
   async start(): Promise<void> {
-    const saved = await this.#addressFile.read(
-      (one) => [one.string('name'), one.strings('addresses').filter(isIP)] as const,
-    );
-    this.#addresses.restore(new Map(saved));
+    await this.names.start();
     await this.reload();
     for (const watcher of this.#watchers) watcher.start();
   }
@@ -91,26 +79,14 @@ export class CacheAccess {
     for (const watcher of this.#watchers) await watcher.reload();
   }
 
-  /** See `CacheAddresses.follow`. */
-  async follow(config: MonitoringConfig, patienceMs?: number): Promise<void> {
-    await this.#addresses.follow(config, patienceMs);
-    this.#saveAddresses();
-  }
-
   /** Returns the config with addresses and passwords. Never serve the result's credentials. */
   fill(config: MonitoringConfig): MonitoringConfig {
-    return this.#addresses.fill(this.#secrets.fill(config));
+    return this.names.fill(this.#secrets.fill(config));
   }
 
   async stop(): Promise<void> {
     for (const watcher of this.#watchers) watcher.stop();
-    this.#addresses.stop();
-    await this.#saving;
-  }
-
-  #saveAddresses(): void {
-    if (this.#options.onChange === undefined) return;
-    const items = Array.from(this.#addresses.known, ([name, addresses]) => ({ name, addresses }));
-    this.#saving = this.#saving.then(() => this.#addressFile.write(items));
+    this.#end.abort();
+    await this.names.stop();
   }
 }

@@ -1,7 +1,9 @@
 /** `/api/cache-health/NAME`: one cache's verdict as a status code, for DNS servers and scripts. */
 import { isIPv4, isIPv6 } from 'node:net';
+import { bareName } from '../../common/final-dot.ts';
 import { cacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import type { CacheServer } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import type { CacheState } from '../health/cache-state.ts';
@@ -22,7 +24,7 @@ export function cacheHealthRoute(source: Source): Route {
   const find = (typed: string): readonly CacheState[] => {
     const named = states.get(cacheName(typed));
     if (named !== undefined) return [named];
-    const index = indexes.get(states.configured) ?? indexOf(states.configured);
+    const index = indexes.get(states.configured) ?? indexOf(source);
     indexes.set(states.configured, index);
     return (index.get(keyOf(typed)) ?? []).filter((state) => isPublished(source, state, typed));
   };
@@ -56,14 +58,10 @@ export function cacheHealthRoute(source: Source): Route {
   };
 }
 
-/** Returns false for the new address of a cache whose verdict may still be that of the old one. */
+/** While a cache moves, its verdict may still be that of the old address. So the old one is known, and the new one is not. */
 function isPublished({ snapshots }: Source, { monitored }: CacheState, typed: string): boolean {
-  const [from, family] = [snapshots.moves.movingFrom(monitored.name), familyOf(typed)];
-  return (
-    from === undefined ||
-    family === undefined ||
-    keyOf(findServiceAddresses(from)[family] ?? '') === keyOf(typed)
-  );
+  const server = snapshots.moves.movingFrom(monitored.name) ?? monitored.server;
+  return familyOf(typed) === undefined || keysOf(server).includes(keyOf(typed));
 }
 
 /** Returns the verdict that routers get. */
@@ -82,16 +80,23 @@ const familyOf = (typed: string): Family | undefined =>
 
 /** An IPv6 address has many spellings, and a name may have any letter case and a final dot. */
 const keyOf = (typed: string): string =>
-  (isIPv6(typed) && URL.parse(`http://[${typed}]`)?.hostname) || typed.toLowerCase().replace(/\.$/, '');
+  (isIPv6(typed) && URL.parse(`http://[${typed}]`)?.hostname) || bareName(typed);
 
-function indexOf(caches: readonly CacheState[]): Index {
+function keysOf(server: CacheServer): readonly string[] {
+  const { ipv4, ipv6 } = findServiceAddresses(server);
+  const fromDns = server.followsDns ? (server.interfaces[0]?.addresses ?? []) : [];
+  const keys = [server.name, server.fqdn, ipv4, ipv6, ...fromDns.map(({ address }) => address)];
+  return keys.flatMap((key) => (key ? keyOf(key) : []));
+}
+
+function indexOf({ states, snapshots }: Source): Index {
   const index = new Map<string, CacheState[]>();
-  for (const state of caches) {
+  for (const state of states.configured) {
     const { name, server } = state.monitored;
-    const { ipv4, ipv6 } = findServiceAddresses(server);
-    const fromDns = server.followsDns ? (server.interfaces[0]?.addresses ?? []) : [];
-    for (const key of new Set([name, server.fqdn, ipv4, ipv6, ...fromDns.map(({ address }) => address)]))
-      if (key) getOrCreate(index, keyOf(key), () => []).push(state);
+    const from = snapshots.moves.movingFrom(name);
+    const oldAddresses = from === undefined ? [] : keysOf(from).filter(familyOf);
+    for (const key of new Set([...keysOf(server), ...oldAddresses]))
+      getOrCreate(index, key, () => []).push(state);
   }
   return index;
 }

@@ -24,6 +24,7 @@ import type { CombinedStates } from '../peers/combined-states.ts';
 import type { ErrorOutliers } from '../peers/error-outliers.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerContact, PeerStates } from '../peers/peer-states.ts';
+import type { NameStatus } from '../pipeline/followed-names.ts';
 import type { RecentPolls } from '../stats/recent-polls.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { GroupVerdicts } from './cr-states-views.ts';
@@ -108,6 +109,7 @@ export interface Served {
   readonly snapshots: Pick<SnapshotSync, 'state' | 'differingFiles'> & {
     readonly moves: Pick<Moves, 'newNames' | 'movingFrom'>;
   };
+  readonly names: () => NameStatus;
   readonly snapshot: () => Snapshot | null;
   readonly trafficOps: () => TrafficOpsStatus;
   readonly history: () => readonly SnapshotHistoryEntry[];

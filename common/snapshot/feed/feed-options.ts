@@ -25,7 +25,7 @@ export interface TrafficOpsFeedOptions {
   readonly backupFiles?: BackupPaths | undefined;
   /**
    * Returns the snapshot to start with, or null. It counts as accepted now, so nothing older replaces it.
-   * Called once, so that the caller need not keep the snapshot.
+   * Called only while no snapshot is in force, so that the caller need not keep one.
    */
   readonly loadSeed?: () => BackupDocuments | null | Promise<BackupDocuments | null>;
   /**

@@ -98,6 +98,23 @@ for (const [setup, options] of Object.entries(SETUPS)) {
       assert.deepEqual([...statuses], [404, 503]);
     });
 
+    it('the old address of a moving cache is available until the new one is', async () => {
+      const cdn = await started(cdnWith(options));
+      const cache = cdn.caches.find(({ name }) => name === 'c1-0');
+      const addresses = [cache?.addresses.ipv4, cache?.newAddresses.ipv4];
+      publish(cdn, edits(cdn, 'c1-0', 'address'));
+      let statuses: unknown[] = [];
+      for (let ms = 0; ms < 30_000; ms += 200) {
+        statuses = [];
+        for (const address of addresses)
+          statuses.push(
+            (await askAll(cdn, cdn.alive.slice(0, 1), `/api/cache-health/${address}`, 100))[0]?.status,
+          );
+        assert.ok(statuses.includes(200), `${statuses} after ${ms} ms`);
+      }
+      assert.deepEqual(statuses, [404, 200]);
+    });
+
     it('a rename is tried, keeps the states, and routers find the former names for a while', async () => {
       const cdn = await started(cdnWith(options));
       change(cdn, 'b1-0', { state: 'full' });

@@ -72,10 +72,15 @@ async function check(args: CheckArguments, options: CheckOptions, report: Report
   if (snapshot !== null && monitor.site !== null) await checkSiteHosts(monitor.site, snapshot, report);
   if (snapshot === null) return;
   const { environment, userAgent } = options;
-  const access = new CacheAccess({ settings: () => monitor, environment, log: report.log });
+  const access = new CacheAccess({
+    ...{ environment, userAgent },
+    settings: () => monitor,
+    log: report.log,
+    pollerOf: () => 'nobody',
+  });
   try {
     await access.start();
-    await access.follow(snapshot.monitoring, LOOKUPS_MS);
+    await access.names.followCaches(snapshot.monitoring, LOOKUPS_MS);
     const filled = { ...snapshot, monitoring: access.fill(snapshot.monitoring) };
     const plan = await checkPlan(filled, settings, assignment, report);
     const secureContext = () => access.secureContext;

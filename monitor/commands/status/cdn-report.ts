@@ -61,6 +61,7 @@ export async function readMonitor(
         ]
       : []),
     ...(overview.uplinkProblem && notReady === null ? [overview.uplinkProblem] : []),
+    ...(overview.nameProblems ?? []),
     ...(silent.length > 0 ? [`these monitor groups do not answer: ${silent.join(', ')}`] : []),
   ];
   return {

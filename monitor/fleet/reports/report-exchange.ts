@@ -158,7 +158,8 @@ export class ReportExchange {
     verdicts.run({ kind: 'monitors', news: reader.news });
     this.#clocks.set(known.roster.find(sender) ?? sender, clock);
 
-    const { rows, summaries } = reader.read(snapshots?.namesOf(name, report.snapshotId) ?? null);
+    const fullName = report.site ? `${report.site.name}/${name.split('/').at(-1)}` : name;
+    const { rows, summaries } = reader.read(snapshots?.namesOf(fullName, report.snapshotId) ?? null);
     const polled = reader.polledIn({ rows, summaries });
     for (const { caches, observation } of rows)
       if (observation.result === 'unhealthy')

@@ -72,6 +72,11 @@ export class Contacts {
     this.#chooseCurrent();
   }
 
+  /** The base URLs of all other monitors. */
+  get urls(): readonly string[] {
+    return Array.from(this.#byName.values(), ({ url }) => url);
+  }
+
   get(monitor: string): Contact | undefined {
     return this.#byName.get(monitor);
   }
@@ -123,7 +128,8 @@ export class Contacts {
     if (state.id !== (contact.state ?? state).id) contact.changedMs = nowMs;
     const isRecent = nowMs < (contact.changedMs ?? Number.NEGATIVE_INFINITY) + this.#config.olderMoveMs;
     const isMoving = this.lacksRoute(contact) ? isRecent : state.isMoving;
-    contact.state = { ...state, isMoving, caches: undefined, endpoints: undefined };
+    const addresses = state.addresses && { id: state.addresses.id, disputes: [] };
+    contact.state = { ...state, isMoving, addresses, caches: undefined, endpoints: undefined };
     if (!isMoving) contact.provenId = state.id;
   }
 

@@ -5,7 +5,15 @@ import { snapshotId } from '../../../common/snapshot/guards/snapshot-id.ts';
 import { cacheServer } from '../../testing/configs.ts';
 import { COPY_EXPIRY_MS, FileCopies, ROLLOUT_MS } from './file-copies.ts';
 
-const FILES = { plain: {}, drained: { status: 'ADMIN_DOWN' }, moved: { port: 81 } };
+const byName = (fqdn: string) => ({ fqdn, followsDns: true as const, interfaces: [] });
+
+const FILES = {
+  plain: {},
+  drained: { status: 'ADMIN_DOWN' },
+  moved: { port: 81 },
+  named: byName('edge.test'),
+  dotted: byName('Edge.test.'),
+};
 
 /** Returns a monitor that has had these versions of the file. */
 function monitor(name: string, ...ids: (keyof typeof FILES)[]): FileCopies {
@@ -46,6 +54,10 @@ describe("another monitor's CDN file", () => {
     assert.deepEqual(a.differing(0), []);
     assert.deepEqual(ask(a, b, ROLLOUT_MS).differing(ROLLOUT_MS), ['b']);
     assert.deepEqual(ask(a, monitor('b', 'plain'), 2 * ROLLOUT_MS).differing(2 * ROLLOUT_MS), []);
+  });
+
+  it('does not move a cache by adding a final dot to its name', () => {
+    assert.deepEqual(ask(monitor('a', 'named'), monitor('b', 'dotted')).movedIn('dotted'), new Set());
   });
 
   it('has the same ID whatever its date, its order and its passwords are', async () => {

@@ -1,3 +1,4 @@
+import { bareName } from '../../../common/final-dot.ts';
 import type { CacheName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { endpointOf, type Servers } from '../../../common/snapshot/cache-identity.ts';
@@ -77,7 +78,7 @@ export class FileCopies {
     if (endpoints === undefined) return null;
     const differs = ([name, endpoint]: Endpoints[number]): boolean => {
       const server = this.#own?.servers.get(name);
-      return server !== undefined && endpointOf(server) !== endpoint;
+      return server !== undefined && bareEndpoint(endpointOf(server)) !== bareEndpoint(endpoint);
     };
     return getOrCreate(this.#moved, id, () => new Set(endpoints.filter(differs).map(([name]) => name)));
   }
@@ -134,6 +135,9 @@ export class FileCopies {
     this.#differSinceMs = this.hasOthers ? (this.#differSinceMs ?? nowMs) : null;
   }
 }
+
+/** The endpoint of a cache that follows DNS starts with its name. */
+const bareEndpoint = (endpoint: string): string => endpoint.replace(/^\S+/, bareName);
 
 const isDrained = (servers: Servers, name: CacheName): boolean =>
   parseServerStatus(servers.get(name)?.status ?? '') === 'ADMIN_DOWN';

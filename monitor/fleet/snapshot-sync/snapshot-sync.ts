@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { bareName } from '../../../common/final-dot.ts';
 import type { CacheName } from '../../../common/ids.ts';
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
 import { counted, someNames } from '../../../common/message-text.ts';
@@ -9,8 +10,11 @@ import { monotonicClock as clock } from '../../../common/time.ts';
 import type { ChangedCaches, SnapshotState, StateRequest } from '../../api/snapshot-state-route.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import { type NameHere, type OtherSnapshots, withOtherStatuses } from '../../peers/other-snapshots.ts';
+import type { AddressBook } from '../../pipeline/names/address-book.ts';
+import type { Poller } from '../../pipeline/names/known-name.ts';
 import type { Links } from '../links/links.ts';
 import type { Plan } from '../plans/plan.ts';
+import { AddressExchange } from './address-exchange.ts';
 import { type Contact, Contacts, PAUSES_MS } from './contacts.ts';
 import { FileCopies } from './file-copies.ts';
 import { FollowedCaches } from './followed-caches.ts';
@@ -36,6 +40,8 @@ export interface SnapshotSyncOptions extends Pick<MovesOptions, 'states' | 'poll
   readonly self: string;
   readonly isDistributed: boolean;
   readonly links: Links;
+  /** The caches that are listed by name. */
+  readonly addresses: AddressBook;
   readonly log: Log;
   readonly trySample: TrySample;
   readonly awaitsAssignment: () => boolean;
@@ -62,6 +68,7 @@ export class SnapshotSync implements OtherSnapshots {
   readonly moves: Moves;
   readonly #options: SnapshotSyncOptions;
   readonly #contacts: Contacts;
+  readonly #addresses: AddressExchange;
   readonly #caches = new FollowedCaches();
   readonly #throttle = new LogThrottle();
   readonly #seenNews = new Set<string>();
@@ -79,6 +86,7 @@ export class SnapshotSync implements OtherSnapshots {
 
   constructor(options: SnapshotSyncOptions) {
     this.#options = options;
+    this.#addresses = new AddressExchange(options.self, options.addresses);
     this.#contacts = new Contacts({
       ...options,
       pauseMs: (contact) => this.#pauseMs(contact),
@@ -165,6 +173,8 @@ export class SnapshotSync implements OtherSnapshots {
   waitingReason(): string | null {
     const isFetching =
       clock.now() < (this.#behindSinceMs ?? Number.NEGATIVE_INFINITY) + this.#fetchMs + NEWS_MS;
+    if (this.#addresses.isStarting(this.#contacts.current, this.moves.isRunning, clock.now()))
+      return 'it compares the addresses from DNS with those of other monitors';
     return isFetching || this.moves.hasUnproven ? 'its verdicts do not fit the newest snapshot yet' : null;
   }
 
@@ -179,20 +189,40 @@ export class SnapshotSync implements OtherSnapshots {
     return this.#files?.differing(clock.now()) ?? [];
   }
 
+  /** The base URLs of all other monitors. */
+  get monitorUrls(): readonly string[] {
+    return this.#contacts.urls;
+  }
+
+  /** Returns who tries new addresses of a cache, or null before it is in a plan. Older monitors tell nobody of theirs. */
+  pollerOf(cache: CacheName): Poller | null {
+    const [state, contacts] = [this.#options.states.get(cache), this.#contacts.current];
+    if (state === undefined) return null;
+    if (state.phase === 'online' || state.phase === 'unpollable' || state.monitored.status === 'OFFLINE')
+      return 'nobody';
+    if (isPolledLocally(state)) return 'here';
+    const isOlder = ({ outcome, state }: Contact) =>
+      outcome === 'unknown' || (state !== null && !state.addresses);
+    return contacts.length === 0 || contacts.some(isOlder) ? 'nobody' : 'elsewhere';
+  }
+
   namesOf(monitor: string, id = this.#contacts.get(monitor)?.provenId): NameHere | null {
     const { moves } = this;
     const hasMoved = id === undefined ? null : this.#movedSince(id);
-    if (hasMoved === null && moves.newNames.size === 0) return null;
+    const elsewhere = this.#addresses.polledElsewhereBy(monitor);
+    if (hasMoved === null && moves.newNames.size === 0 && elsewhere === undefined) return null;
     return (theirName) => {
       const name = moves.newNames.get(theirName) ?? theirName;
       // In legacy mode, the verdict that a moving cache keeps may be that of a peer.
       const isBridged = !this.#options.isDistributed && moves.movingFrom(name) !== undefined;
-      return hasMoved?.(name) && !isBridged ? null : name;
+      const server = elsewhere && this.#options.states.get(name)?.monitored.server;
+      const isElsewhere = server?.followsDns && elsewhere?.has(bareName(server.fqdn));
+      return (hasMoved?.(name) || isElsewhere) && !isBridged ? null : name;
     };
   }
 
   /** Answers a request to `/api/snapshot-state`. Returns null until there is a plan. */
-  state({ id, trial, news, since, copy }: StateRequest): SnapshotState | null {
+  state({ id, trial, news, since, copy, table }: StateRequest): SnapshotState | null {
     if (this.id === '') return null;
     if (news !== undefined && news !== this.#ownNews && this.#remember(news)) this.#hurry();
     return {
@@ -205,12 +235,15 @@ export class SnapshotSync implements OtherSnapshots {
       trial: this.trial.state(trial),
       caches: since === undefined ? undefined : this.#caches.changesSince(Number(since)),
       ...this.#files?.state(id, copy, clock.now()),
+      addresses: this.#addresses.state(table !== undefined, clock.now()),
     };
   }
 
   #tick(nowMs: number): void {
     const { trial, moves } = this;
-    const version = this.#files === null ? this.#caches.changedDate : `${this.id} ${this.#caches.date}`;
+    if (this.#addresses.tick(this.#contacts.current, nowMs)) this.#options.onMoved();
+    const ofFile = `${this.id} ${this.#caches.date} ${this.#addresses.news}`;
+    const version = this.#files === null ? this.#caches.changedDate : ofFile;
     const news = trial.id === undefined ? `${version}` : `${version} ${trial.id} ${trial.failure === null}`;
     if ((news !== this.#ownNews && this.#ownNews !== '') || moves.isRunning) this.#hurry();
     this.#ownNews = news;
@@ -222,11 +255,13 @@ export class SnapshotSync implements OtherSnapshots {
     this.#options.onProgress();
   }
 
-  #pauseMs({ state, outcome, provenId = this.id }: Contact): number {
+  #pauseMs(contact: Contact): number {
+    const { state, outcome, provenId = this.id } = contact;
     if (outcome === 'unknown') return PAUSES_MS.calm;
-    if (clock.now() < this.#hurriesUntilMs) return this.#options.pace().longer(PAUSES_MS.news);
+    const lacksTable = outcome === 'answered' && this.#addresses.lacksTableOf(contact);
+    if (clock.now() < this.#hurriesUntilMs || lacksTable) return this.#options.pace().longer(PAUSES_MS.news);
     const differs = this.#isAhead(state) || this.#movedSince(provenId) !== null || this.#files?.hasOthers;
-    return outcome === 'failed' || differs || this.trial.id !== undefined
+    return outcome === 'failed' || differs || this.trial.id !== undefined || this.#addresses.news !== ''
       ? PAUSES_MS.differing
       : PAUSES_MS.calm;
   }
@@ -248,12 +283,14 @@ export class SnapshotSync implements OtherSnapshots {
       news: this.#ownNews || undefined,
       since: wantsCaches ? this.id : undefined,
       copy: this.#files?.lacking(state?.files ?? []),
+      table: this.#addresses.lacksTableOf(contact) ? 'yes' : undefined,
     };
   }
 
   #receive(state: SnapshotState, { since, copy }: StateRequest, sentMs: number): void {
     const { trial, caches } = state;
     this.#files?.receive(state, copy, sentMs);
+    if (state.addresses !== undefined) this.#addresses.receive(state.addresses, sentMs);
     if (trial !== undefined) this.trial.receive(trial, sentMs);
     if (trial?.isOpen && dateOfId(trial.id) > dateOfId(this.trial.id ?? this.id))
       this.#fetchOnce(`trial ${trial.id}`);

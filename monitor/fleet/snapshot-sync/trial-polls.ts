@@ -4,23 +4,15 @@ import { withHttpsPorts } from '../../../common/snapshot/cr-config.ts';
 import { changedSettings, type PollChanges } from '../../../common/snapshot/guards/poll-changes.ts';
 import { stopsPolls, type TrialFailure } from '../../../common/snapshot/guards/shrink-guard.ts';
 import type { MonitoringConfig } from '../../../common/snapshot/monitoring.ts';
-import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { interfaceList } from '../../health/vitals.ts';
-import type { ParseOutcome } from '../../parse/sample.ts';
-import { type PollSettings, SinglePolls, type SinglePollsOptions } from '../../pipeline/single-polls.ts';
-import { type PollTarget, type Probe, planTarget } from '../../poll/poll-targets.ts';
+import { TrialPolls, type TrialPollsOptions } from '../../pipeline/trial-polls.ts';
 
-export interface TrialPollsOptions extends Omit<SinglePollsOptions, 'gzip'> {
-  readonly settings: () => PollSettings;
+export interface SampleTrialOptions extends TrialPollsOptions {
   /** Adds this monitor's addresses and passwords. */
   readonly fill?: (config: MonitoringConfig) => MonitoringConfig;
 }
 
 /** Enough to tell whether a quarter of the caches fails, to within one cache of the sample. */
 export const SAMPLE_SIZE = 24;
-
-/** The error of a poll over each IP family, or null where it has passed. */
-type Errors = ReadonlyMap<Family, string | null>;
 
 /** One cache of the sample that answers with the old or the new settings. */
 interface Tried {
@@ -44,7 +36,7 @@ export type TrySample = (
   signal: AbortSignal,
 ) => Promise<SampleResult>;
 
-export function sampleTrial(options: TrialPollsOptions): TrySample {
+export function sampleTrial(options: SampleTrialOptions): TrySample {
   return async (changes, caches, signal) => {
     const polls = new TrialPolls(options, signal);
     const { fill = (config) => config } = options;
@@ -93,55 +85,4 @@ function resultOf(tried: readonly Tried[], { caches, polled, inForce, fresh }: P
     cache: first.cache,
     reason: `the new snapshot changes ${settings}, and then ${failed.length} of ${tried.length} tried caches fail that answer today (${first.cache}: ${first.error})`,
   };
-}
-
-/** Sends single polls, each over a connection of its own. */
-class TrialPolls {
-  readonly #options: TrialPollsOptions;
-  readonly #signal: AbortSignal;
-  readonly #singlePolls: SinglePolls;
-
-  constructor(options: TrialPollsOptions, signal: AbortSignal) {
-    this.#options = options;
-    this.#signal = signal;
-    this.#singlePolls = new SinglePolls(options);
-  }
-
-  /** Polls a cache over all its IP families. The result is empty if the config does not allow a poll. */
-  async poll(cache: CacheName, config: MonitoringConfig): Promise<Errors> {
-    const server = config.caches.get(cache);
-    const target = server && planTarget(server, config, this.#options.settings().cachePollingProtocol);
-    if (server === undefined || typeof target !== 'object' || this.#signal.aborted) return new Map();
-    const errors = target.probes.map(async (probe): Promise<[Family, string | null]> => {
-      const parsed = await this.#send(target, probe);
-      if (parsed.kind === 'error') return [probe.family, parsed.reason];
-      const { interfaces } = parsed.sample;
-      const missing = server.interfaces.find(({ name, monitor }) => monitor && !interfaces.has(name));
-      return [
-        probe.family,
-        missing
-          ? `interface ${missing.name} not found in polled data (the cache reports ${interfaceList(parsed.sample)})`
-          : null,
-      ];
-    });
-    return new Map(await Promise.all(errors));
-  }
-
-  async #send(target: PollTarget, probe: Probe): Promise<ParseOutcome> {
-    const connection = this.#singlePolls.connect(target, probe, this.#options.settings(), {
-      keepAlive: false,
-      retriesErrors: () => false,
-      idleMs: target.timeoutMs,
-    });
-    const { promise, resolve } = Promise.withResolvers<ParseOutcome>();
-    const stop = (): void => resolve({ kind: 'error', reason: 'the trial has ended' });
-    // Each poll has a signal of its own, because Node.js warns about many listeners on one.
-    const ended = AbortSignal.any([this.#signal]);
-    ended.addEventListener('abort', stop);
-    connection.poll(resolve);
-    return promise.finally(() => {
-      ended.removeEventListener('abort', stop);
-      connection.close();
-    });
-  }
 }

@@ -184,6 +184,8 @@ export const METRICS = {
   tm_snapshot_created_timestamp_seconds: gauge('Date of the current snapshot.'),
   tm_snapshot_held_back_caches: gauge('Caches that a held-back snapshot drops or makes unpollable.'),
   tm_snapshot_differing_files: gauge('Other copies of the CDN file that monitors keep using.'),
+  tm_dns_failing_lookups: gauge('Names of caches, monitors and exporters whose last lookup has failed.'),
+  tm_dns_differing_names: gauge('Names whose addresses in use differ from DNS or from another monitor.'),
   tm_snapshot_from_backup: gauge('1 if the snapshot comes from the backup files.'),
   tm_traffic_ops_reachable: gauge(
     '1 if Traffic Ops responded to the last requests, or a CDN file replaces it.',

@@ -147,6 +147,7 @@ export function monitorState(
     throttled: served.throttled,
     pollIntervalMs: served.healthIntervalMs(),
     snapshot: served.snapshot(),
+    names: served.names(),
     differingFiles: served.snapshots.differingFiles.length,
     trafficOps,
   };

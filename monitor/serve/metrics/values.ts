@@ -108,6 +108,7 @@ export interface MonitorState {
   readonly pollIntervalMs: number;
   readonly snapshot: Snapshot | null;
   readonly differingFiles: number;
+  readonly names: { readonly failing: number; readonly differing: number };
   readonly trafficOps: TrafficOpsStatus;
 }
 
@@ -291,6 +292,8 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_snapshot_created_timestamp_seconds: created === undefined ? [] : one(created),
     tm_snapshot_held_back_caches: one(trafficOps.heldBackCaches),
     tm_snapshot_differing_files: one(monitor.differingFiles),
+    tm_dns_failing_lookups: one(monitor.names.failing),
+    tm_dns_differing_names: one(monitor.names.differing),
     tm_snapshot_from_backup: flag(snapshot?.source === 'backup'),
     tm_traffic_ops_reachable: flag(trafficOps.trafficOpsReachable),
   };

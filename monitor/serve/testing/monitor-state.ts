@@ -51,6 +51,7 @@ export function monitorOf(
     pollIntervalMs: 2000,
     snapshot: snapshotOf({ caches }),
     differingFiles: 0,
+    names: { failing: 0, differing: 0 },
     trafficOps: {
       cdn: undefined,
       usingDummyTo: false,

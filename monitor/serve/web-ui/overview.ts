@@ -19,6 +19,8 @@ export interface OverviewSource {
   readonly trafficOps: TrafficOpsStatus;
   /** As in `SnapshotSync`. */
   readonly differingFiles?: readonly string[];
+  /** The `problems` of `NameStatus`. */
+  readonly nameProblems?: readonly string[];
   readonly gateClosedReason: string | null;
   /** The reason why routers get no combined states, or null if they do. */
   readonly quorumProblem: string | null;
@@ -63,6 +65,7 @@ export function overviewText(source: OverviewSource, counts: CacheCounts): strin
     trafficOps: withoutCredentials(settings.ops.url),
     cdnFile: cdnFileName(settings.ops),
     differingFiles: source.differingFiles ?? [],
+    nameProblems: source.nameProblems ?? [],
     isTrafficOpsReachable: trafficOps.trafficOpsReachable,
     trafficOpsError: trafficOps.lastError,
     usingDummyTO: trafficOps.usingDummyTo,

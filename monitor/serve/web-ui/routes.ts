@@ -128,6 +128,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         settings: served.settings(),
         snapshot: served.snapshot(),
         differingFiles: served.snapshots.differingFiles,
+        nameProblems: served.names().problems,
         trafficOps: served.trafficOps(),
         gateClosedReason: served.gateClosedReason(),
         quorumProblem: noVerdictsReason(served),

@@ -223,8 +223,10 @@ export class Summary {
     const aboutSnapshot = snapshotNotice(overview);
     byId('notice-snapshot').hidden = aboutSnapshot === '';
     setText(byId('about-snapshot'), aboutSnapshot);
-    const { differingFiles = [] } = overview;
+    const { differingFiles = [], nameProblems = [] } = overview;
     byId('notice-files').hidden = differingFiles.length === 0;
     setText(byId('differing-files'), differingFiles.join(', '));
+    byId('notice-names').hidden = nameProblems.length === 0;
+    setText(byId('notice-names'), nameProblems.map((one) => `Host names: ${withPeriod(one)}`).join(' '));
   }
 }

@@ -1,0 +1,211 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import * as fc from 'fast-check';
+import { randomRuns } from '../../../common/testing/full-run.ts';
+import { ManualTimers } from '../../../common/testing/manual-time.ts';
+import type { SnapshotState } from '../../api/snapshot-state-route.ts';
+import type { Poller } from '../../pipeline/names/known-name.ts';
+import { configOf, NamedMonitor, STEP_MS, type Zone } from '../../pipeline/testing/named-cdn.ts';
+import { AddressExchange } from './address-exchange.ts';
+
+const [A, B, WRONG] = ['192.0.2.1', '192.0.2.2', '192.0.2.99'];
+const config = await configOf(1);
+
+interface Member {
+  readonly poller: Poller;
+  /** Its own view of DNS. */
+  readonly zone?: Zone;
+  readonly hosts?: Record<string, string[]>;
+  readonly isFirewalled?: boolean;
+}
+
+/** Monitors in a row, each of which hears only its neighbours. */
+async function fleetOf(members: readonly Member[], site = '') {
+  const [timers, alive, zone] = [new ManualTimers(), new Set([A]), { 'e0.test': [A] } as Zone];
+  async function started({ poller, isFirewalled, ...own }: Member, index: number) {
+    const options = {
+      zone,
+      ...own,
+      timers,
+      alive: isFirewalled ? new Set<string>() : alive,
+      pollerOf: () => poller,
+    };
+    const [monitor, name] = [new NamedMonitor(config, options), `${site}tm-${index}`];
+    await monitor.follow();
+    const heard = new Map<number, { state: SnapshotState; outcome: 'answered' }>();
+    return Object.assign(monitor, { name, heard, exchange: new AddressExchange(name, monitor.names.caches) });
+  }
+  const monitors = await Promise.all(members.map(started));
+  function step(): void {
+    for (const [index, { exchange, heard }] of monitors.entries()) {
+      for (const at of [index - 1, index + 1]) {
+        const [other, contact] = [monitors[at], heard.get(at)];
+        const addresses = other?.exchange.state(
+          contact !== undefined && exchange.lacksTableOf(contact),
+          timers.now(),
+        );
+        if (addresses === undefined) continue;
+        heard.set(at, { outcome: 'answered', state: { monitor: other?.name, addresses } as SnapshotState });
+        exchange.receive(JSON.parse(JSON.stringify(addresses)), timers.now() - 1);
+      }
+      exchange.tick([...heard.values()], timers.now());
+    }
+  }
+  return {
+    ...{ alive, zone, monitors, timers },
+    polled: () => monitors.flatMap((one) => one.polled),
+    async restart(index: number): Promise<void> {
+      await monitors[index]?.names.stop();
+      monitors[index] = await started(members[index] as Member, index);
+    },
+    async pass(ms: number): Promise<void> {
+      for (let passed = 0; passed < ms; passed += STEP_MS) {
+        timers.pass(STEP_MS);
+        step();
+        await setImmediate();
+      }
+    },
+  };
+}
+
+const [HERE, ELSEWHERE] = [{ poller: 'here' }, { poller: 'elsewhere' }] as const;
+
+describe('monitors that do not poll a cache', () => {
+  it('try no address, and take that of its owner, whatever their DNS says', async () => {
+    const fleet = await fleetOf([HERE, ELSEWHERE, { ...ELSEWHERE, zone: { 'e0.test': [A] } }]);
+    fleet.zone['e0.test'] = [B];
+    await fleet.pass(40_000);
+    assert.deepEqual(fleet.polled(), [A, A, A]);
+    fleet.alive.add(B);
+    await fleet.pass(5000);
+    assert.deepEqual(fleet.polled(), [B, B, B]);
+    await fleet.pass(30_000);
+    assert.deepEqual(
+      fleet.monitors.map(({ trials, names, exchange }) => [
+        trials.length > 0,
+        names.status.differing,
+        exchange.news,
+      ]),
+      [
+        [true, 0, ''],
+        [false, 0, ''],
+        [false, 1, ''],
+      ],
+    );
+  });
+
+  it('take the address of a dead cache too, because they need its results', async () => {
+    const fleet = await fleetOf([HERE, { ...ELSEWHERE, zone: { 'e0.test': [B] } }]);
+    fleet.alive.clear();
+    await fleet.pass(5000);
+    assert.deepEqual(
+      [fleet.polled(), fleet.monitors[1]?.exchange.polledElsewhereBy('tm-0')],
+      [[A, A], undefined],
+    );
+  });
+
+  it('do not flap if they must try by themselves behind a firewall', async () => {
+    const fleet = await fleetOf([HERE, { poller: 'nobody', isFirewalled: true }]);
+    fleet.zone['e0.test'] = [WRONG];
+    await fleet.pass(20_000);
+    const changes = fleet.monitors[1]?.changes;
+    await fleet.pass(60_000);
+    assert.deepEqual([fleet.polled(), fleet.monitors[1]?.changes], [[A, A], changes]);
+  });
+});
+
+describe('a monitor that polls a cache', () => {
+  for (const [fault, answer] of Object.entries({ 'a wrong zone': [WRONG], 'no DNS': [] }))
+    it(`gets its address from the others if it starts with ${fault} and no data, and waits for that`, async () => {
+      const fleet = await fleetOf([HERE, ELSEWHERE]);
+      fleet.zone['e0.test'] = answer;
+      await fleet.restart(0);
+      const [{ exchange, heard }] = fleet.monitors as [(typeof fleet.monitors)[0]];
+      do await fleet.pass(STEP_MS);
+      while (exchange.isStarting([...heard.values()], false, fleet.timers.now()));
+      assert.deepEqual([fleet.polled(), fleet.monitors[0]?.changes], [[A, A], 1]);
+    });
+
+  it('follows the others from behind a firewall, and counts their results meanwhile', async () => {
+    const fleet = await fleetOf([HERE, { ...HERE, isFirewalled: true }]);
+    fleet.zone['e0.test'] = [B];
+    fleet.alive.add(B);
+    for (let ms = 0; ms < 13_000; ms += STEP_MS) {
+      await fleet.pass(STEP_MS);
+      if (fleet.polled()[1] === A)
+        assert.equal(fleet.monitors[1]?.exchange.polledElsewhereBy('tm-0'), undefined);
+    }
+    assert.deepEqual(fleet.polled(), [B, B]);
+  });
+
+  it("learns the real address of its own server's name from the others", async () => {
+    const fleet = await fleetOf([{ ...HERE, zone: {}, hosts: { 'e0.test': ['127.0.1.1'] } }, HERE]);
+    fleet.alive.add('127.0.1.1');
+    await fleet.pass(30_000);
+    assert.deepEqual(fleet.polled(), [A, A]);
+  });
+
+  for (const site of ['', 'london/'])
+    it(`${site && 'in a site '}ignores and names a monitor with another address, until its own address fails`, async () => {
+      const fleet = await fleetOf([HERE, { ...HERE, zone: { 'e0.test': [B] } }], site);
+      const [first] = fleet.monitors;
+      fleet.alive.add(B);
+      await fleet.pass(15_000);
+      const ignored = () => ['tm-1', 'paris/tm-1'].map((name) => first?.exchange.polledElsewhereBy(name));
+      assert.deepEqual(
+        [fleet.polled(), ignored()],
+        [
+          [A, B],
+          [new Set(['e0.test']), undefined],
+        ],
+      );
+      assert.match(
+        first?.lines.join() ?? '',
+        new RegExp(`e0.test is at ${A} here, and at ${B} on ${site}tm-1;`),
+      );
+      fleet.alive.delete(A);
+      await fleet.pass(4000);
+      assert.deepEqual(
+        [fleet.polled(), ignored()],
+        [
+          [B, B],
+          [undefined, undefined],
+        ],
+      );
+    });
+});
+
+it('after any faults of DNS, all monitors have the one address that works, and then fall silent', async () => {
+  const member = fc.record({
+    poller: fc.constantFrom('here', 'elsewhere', 'nobody'),
+    isFirewalled: fc.boolean(),
+  });
+  const event = fc.record({
+    answer: fc.constantFrom([A], [B], [WRONG], [A, B], [], ['SERVFAIL 4']),
+    alive: fc.subarray([A, B]),
+    restart: fc.nat(8),
+    ms: fc.constantFrom(1000, 5000, 12_000),
+  });
+  const cases = [
+    fc.array(member, { minLength: 1, maxLength: 3 }),
+    fc.array(event, { maxLength: 6 }),
+  ] as const;
+  const property = fc.asyncProperty(...cases, fc.constantFrom(A, B), async (members, events, real) => {
+    const fleet = await fleetOf([...members, HERE]);
+    for (const { answer, alive, restart, ms } of [
+      ...events,
+      { answer: [real], alive: [real], restart: 9, ms: 20_000 },
+    ]) {
+      fleet.zone['e0.test'] = answer;
+      fleet.alive.clear();
+      for (const address of alive) fleet.alive.add(address);
+      if (restart <= members.length) await fleet.restart(restart);
+      await fleet.pass(ms);
+    }
+    assert.deepEqual(new Set(fleet.polled()), new Set([real]));
+    await fleet.pass(15_000);
+    assert.deepEqual(new Set(fleet.monitors.map(({ exchange }) => exchange.news)), new Set(['']));
+  });
+  await fc.assert(property, randomRuns(100, 5000));
+});

@@ -1,0 +1,134 @@
+import { isIP } from 'node:net';
+import { areSame, firstOfEachFamily, IP_FAMILIES, ofFamily, type Sighting } from './addresses.ts';
+import { chooseAddresses, copyAddresses } from './choose-addresses.ts';
+import type { Answer } from './look-up.ts';
+import { RecentAnswers } from './recent-answers.ts';
+
+/**
+ * Who finds out whether an address of a name works. `here`: this monitor. `elsewhere`: the monitors that poll its cache.
+ * `nobody`: this monitor tries, but may well get no answer from a healthy cache, so DNS decides if no address answers.
+ */
+export type Poller = 'here' | 'elsewhere' | 'nobody';
+
+/** An entry of the addresses file. */
+export interface SavedName {
+  readonly name: string;
+  /** The first one of each IP family is in use. */
+  readonly addresses: readonly string[];
+  readonly isAbsolute: boolean;
+}
+
+const NONE: readonly never[] = [];
+
+/** One host name: the addresses in use, and what DNS and other monitors say. */
+export class KnownName {
+  /** As it is written in the config. */
+  name: string;
+  /** At most one address of each IP family. */
+  inUse: readonly string[] = NONE;
+  /** As in `Answer`. It stays true. */
+  isAbsolute = false;
+  /** The error of the last lookup, or null if it has succeeded. */
+  error: string | null = null;
+  /** Empty unless another monitor disagrees. */
+  sightings: readonly Sighting[] = NONE;
+  /** As in `Sighting`. */
+  working: readonly string[] | null = null;
+  readonly answers = new RecentAnswers();
+  /** The addresses of a local `Answer`. They apply only while there are no others. */
+  #local: readonly string[] = NONE;
+  #reviewedSightings: readonly Sighting[] = NONE;
+  /** True once the address from DNS has been left for one that works, until DNS has another. */
+  #isRefuted = false;
+
+  constructor({ name, addresses, isAbsolute }: SavedName) {
+    this.name = name;
+    this.isAbsolute = isAbsolute;
+    this.inUse = firstOfEachFamily(addresses);
+    this.answers.latest = addresses;
+  }
+
+  /** The addresses in use, and after them those that DNS has beside them. */
+  get addresses(): readonly string[] {
+    if (this.inUse.length === 0) return this.#local;
+    const { all } = this.answers;
+    const families = this.inUse.filter((one) => all.includes(one)).map(isIP);
+    const beside = all.filter((one) => families.includes(isIP(one)) && !this.inUse.includes(one));
+    return [...this.inUse, ...beside.sort()];
+  }
+
+  get differsFromDns(): boolean {
+    const { all } = this.answers;
+    return all.length > 0 && !this.#fits(this.inUse, all);
+  }
+
+  /** True if a review may choose other addresses. */
+  get hasOffers(): boolean {
+    const { latest } = this.answers;
+    return this.sightings.length > 0 || (latest.length > 0 && !this.#fits(this.inUse, latest));
+  }
+
+  agreesWith({ addresses }: Sighting): boolean {
+    return this.#fits(addresses, this.inUse.length === 0 ? NONE : this.addresses);
+  }
+
+  /** The monitors that poll another address. Until a review has considered theirs, this monitor may be about to follow. */
+  get monitorsElsewhere(): readonly string[] {
+    const { addresses: own, inUse } = this;
+    const isElsewhere = ({ addresses }: Sighting): boolean =>
+      addresses.some((one) => !own.includes(one) && inUse.some((mine) => isIP(mine) === isIP(one)));
+    const reviewed = new Set(this.#reviewedSightings.filter(isElsewhere).map(({ monitor }) => monitor));
+    return this.sightings
+      .filter((one) => isElsewhere(one) && reviewed.has(one.monitor))
+      .map((one) => one.monitor);
+  }
+
+  receive({ addresses, isAbsolute, isLocal, failure }: Answer, nowMs: number): void {
+    this.isAbsolute ||= isAbsolute;
+    this.error = failure?.error ?? null;
+    this.#local = isLocal ? addresses : NONE;
+    if (isLocal) {
+      this.inUse = this.inUse.filter((one) => !addresses.includes(one));
+      this.answers.latest = NONE;
+      return;
+    }
+    this.#isRefuted &&= areSame(addresses, this.answers.latest);
+    this.answers.add(addresses, nowMs, failure?.family);
+    if (this.inUse.length === 0) this.inUse = firstOfEachFamily(addresses.toSorted());
+  }
+
+  /** Chooses the addresses to use. @param answers tries an address from this monitor */
+  async review(poller: Poller, answers: (address: string) => Promise<boolean>): Promise<void> {
+    const { inUse, sightings } = this;
+    const working: string[] = [];
+    const tried = new Map<string, boolean>();
+    const works = async (address: string): Promise<boolean> => {
+      if (!tried.has(address) && (await answers(address))) working.push(address);
+      // A firewall may hide a cache from this monitor.
+      const isGood = working.includes(address) || sightings.some((one) => one.working?.includes(address));
+      tried.set(address, isGood);
+      return isGood;
+    };
+    const trust = this.#isRefuted ? 'never' : poller === 'nobody' ? 'always' : 'confirmed';
+    const situation = { inUse, sightings, trust, answers: this.answers } as const;
+    const chosen =
+      poller === 'elsewhere' ? copyAddresses(situation) : await chooseAddresses(situation, works);
+    // A lookup has brought the first addresses meanwhile.
+    if (this.inUse !== inUse) return;
+    // A name that alternates with a dead address is a flapping zone, or has moved.
+    if ([...tried.values()].includes(false)) this.answers.forget();
+    const isInDns = (address: string): boolean => this.answers.latest.includes(address);
+    this.#isRefuted ||= inUse.some((one) => isInDns(one) && !chosen.includes(one));
+    if (!areSame(chosen, inUse)) this.inUse = chosen;
+    this.working = poller === 'elsewhere' ? null : chosen.filter((one) => working.includes(one));
+    this.#reviewedSightings = sightings;
+  }
+
+  /** Returns true if `polled` has the IP families of `all`, and no other address. */
+  #fits(polled: readonly string[], all: readonly string[]): boolean {
+    return (
+      polled.every((one) => all.includes(one)) &&
+      IP_FAMILIES.every((family) => ofFamily(all, family).length === 0 || ofFamily(polled, family).length > 0)
+    );
+  }
+}
