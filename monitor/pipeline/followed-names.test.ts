@@ -304,6 +304,11 @@ describe('the addresses file', () => {
         await monitor.pass(1000);
         return isDone();
       });
+    await monitor.pass(1000);
+    monitor.queries.length = 0;
+    await addresses();
+    await monitor.pass(1000);
+    assert.deepEqual(monitor.queries, ['tm-2.test'], 'a new connection brings the next lookup forward');
     zone['tm-2.test'] = ['127.0.0.1'];
     await passUntil('the move', async () => (await addresses()).join() === '127.0.0.1');
     zone['tm-2.test'] = ['127.0.0.99'];

@@ -5,6 +5,7 @@ import * as fc from 'fast-check';
 import { randomRuns } from '../../../common/testing/full-run.ts';
 import { ManualTimers } from '../../../common/testing/manual-time.ts';
 import type { SnapshotState } from '../../api/snapshot-state-route.ts';
+import { copyAddresses } from '../../pipeline/names/choose-addresses.ts';
 import type { Poller } from '../../pipeline/names/known-name.ts';
 import { configOf, NamedMonitor, STEP_MS, type Zone } from '../../pipeline/testing/named-cdn.ts';
 import { AddressExchange } from './address-exchange.ts';
@@ -112,6 +113,22 @@ describe('monitors that do not poll a cache', () => {
     const changes = fleet.monitors[1]?.changes;
     await fleet.pass(60_000);
     assert.deepEqual([fleet.polled(), fleet.monitors[1]?.changes], [[A, A], changes]);
+
+    await fleet.monitors.shift()?.names.stop();
+    fleet.monitors[0]?.heard.clear();
+    fleet.zone['e0.test'] = [B];
+    await fleet.pass(30_000);
+    assert.deepEqual(fleet.polled(), [B], 'the next change in DNS applies again');
+  });
+
+  it('prefer an owner whose address works, and then the one that they agree with', () => {
+    const owner = (address: string, works: boolean) => ({
+      monitor: address,
+      addresses: [address],
+      working: works ? [address] : [],
+    });
+    assert.deepEqual(copyAddresses({ inUse: [A], sightings: [owner(A, false), owner(B, true)] }), [B]);
+    assert.deepEqual(copyAddresses({ inUse: [B], sightings: [owner(A, true), owner(B, true)] }), [B]);
   });
 });
 
@@ -120,12 +137,25 @@ describe('a monitor that polls a cache', () => {
     it(`gets its address from the others if it starts with ${fault} and no data, and waits for that`, async () => {
       const fleet = await fleetOf([HERE, ELSEWHERE]);
       fleet.zone['e0.test'] = answer;
+      await fleet.pass(30_000);
       await fleet.restart(0);
       const [{ exchange, heard }] = fleet.monitors as [(typeof fleet.monitors)[0]];
       do await fleet.pass(STEP_MS);
       while (exchange.isStarting([...heard.values()], false, fleet.timers.now()));
       assert.deepEqual([fleet.polled(), fleet.monitors[0]?.changes], [[A, A], 1]);
+      await fleet.pass(5000);
+      assert.doesNotMatch(fleet.monitors.flatMap(({ lines }) => lines).join(), /different addresses/);
     });
+
+  it('looks a name up early when another monitor has moved it', async () => {
+    const fleet = await fleetOf([HERE, HERE]);
+    await fleet.pass(5000);
+    await fleet.restart(1);
+    fleet.zone['e0.test'] = [B];
+    fleet.alive.add(B);
+    await fleet.pass(7000);
+    assert.deepEqual(fleet.polled(), [B, B]);
+  });
 
   it('follows the others from behind a firewall, and counts their results meanwhile', async () => {
     const fleet = await fleetOf([HERE, { ...HERE, isFirewalled: true }]);
@@ -164,6 +194,7 @@ describe('a monitor that polls a cache', () => {
         first?.lines.join() ?? '',
         new RegExp(`e0.test is at ${A} here, and at ${B} on ${site}tm-1;`),
       );
+      assert.equal(first?.exchange.isStarting([], false, fleet.timers.now()), false);
       fleet.alive.delete(A);
       await fleet.pass(4000);
       assert.deepEqual(

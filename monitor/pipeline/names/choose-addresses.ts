@@ -2,13 +2,13 @@
 import { areSame, IP_FAMILIES, type IpFamily, ofFamily, type Sighting } from './addresses.ts';
 import type { RecentAnswers } from './recent-answers.ts';
 
-/** No more addresses of one answer and IP family are tried. */
+/** No more addresses of one IP family are tried from DNS, and from other monitors. */
 const MAX_TRIED = 4;
 
 export interface Situation {
   /** At most one address of each IP family. */
   readonly inUse: readonly string[];
-  readonly answers: Pick<RecentAnswers, 'latest' | 'alternates' | 'hasEnded'>;
+  readonly answers: Pick<RecentAnswers, 'latest' | 'all' | 'hasEnded'>;
   /** Empty unless monitors disagree on this name. */
   readonly sightings: readonly Sighting[];
   /** When DNS decides for an IP family in which no address works: `confirmed` needs it to be right in the other one. */
@@ -34,29 +34,23 @@ async function chooseInFamily(
 ): Promise<string | undefined> {
   const [current] = ofFamily(inUse, family);
   const isConfirmed = ofFamily(inUse, family === 4 ? 6 : 4).some((one) => answers.latest.includes(one));
-  if (answers.hasEnded(family) && (isConfirmed || current === undefined)) return undefined;
+  if (answers.hasEnded(family) && isConfirmed) return undefined;
 
-  const inDns = ofFamily(answers.latest, family).toSorted();
-  const offered = current !== undefined && inDns.includes(current) ? [] : inDns.slice(0, MAX_TRIED);
-  const seen = ofFamily(
-    sightings.flatMap(({ addresses }) => addresses),
-    family,
-  );
-  const others = [...new Set(seen)]
-    .filter((one) => one !== current)
-    .sort()
-    .slice(0, MAX_TRIED);
+  // All monitors prefer the same one of several addresses.
+  const inDns = ofFamily(answers.all, family).toSorted();
+  const isPreferred = current === inDns[0] && answers.latest.some((one) => one === current);
+  const offered = isPreferred ? [] : inDns.slice(0, MAX_TRIED);
+  const results = await Promise.all(offered.map(works));
+  if (results.includes(true)) return offered[results.indexOf(true)];
+
+  const seen = sightings.flatMap(({ addresses }) => ofFamily(addresses, family));
+  const others = [...new Set(seen)].filter((one) => one !== current).sort();
   const isTrusted = trust === 'always' || (trust === 'confirmed' && isConfirmed);
-  const fallback = (isTrusted ? offered[0] : undefined) ?? current ?? others[0];
-
-  for (const address of offered) {
-    if (!(await works(address))) continue;
-    return answers.alternates && current !== undefined && (await works(current)) ? current : address;
-  }
+  const fallback = isTrusted && !inDns.some((one) => one === current) ? (inDns[0] ?? current) : current;
   // A wrong zone must not double the polls of healthy caches.
   if (others.length === 0 && fallback === current) return current;
-  for (const address of current === undefined ? others : [current, ...others])
-    if (await works(address)) return address;
+  for (const address of [current, ...others.slice(0, MAX_TRIED)])
+    if (address !== undefined && (await works(address))) return address;
   return fallback;
 }
 
@@ -67,8 +61,6 @@ export function copyAddresses({
 }: Pick<Situation, 'inUse' | 'sightings'>): readonly string[] {
   const rank = ({ addresses, working }: Sighting): number =>
     (working?.length ? 2 : 0) + (areSame(addresses, inUse) ? 1 : 0);
-  const usable = sightings.filter(
-    ({ addresses, working }) => addresses.length > 0 && (working !== null || inUse.length === 0),
-  );
+  const usable = sightings.filter(({ addresses, working }) => addresses.length > 0 && working !== null);
   return usable.toSorted((a, b) => rank(b) - rank(a))[0]?.addresses ?? inUse;
 }

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { areSame, firstOfEachFamily, IP_FAMILIES, ofFamily, type Sighting } from './addresses.ts';
+import { areSame, firstOfEachFamily, type Sighting } from './addresses.ts';
 import { chooseAddresses, copyAddresses } from './choose-addresses.ts';
 import type { Answer } from './look-up.ts';
 import { RecentAnswers } from './recent-answers.ts';
@@ -59,20 +59,24 @@ export class KnownName {
 
   get differsFromDns(): boolean {
     const { all } = this.answers;
-    return all.length > 0 && !this.#fits(this.inUse, all);
+    const hasOtherFamilies = firstOfEachFamily(all).length !== this.inUse.length;
+    return all.length > 0 && (hasOtherFamilies || this.inUse.some((one) => !all.includes(one)));
   }
 
   /** True if a review may choose other addresses. */
   get hasOffers(): boolean {
-    const { latest } = this.answers;
-    return this.sightings.length > 0 || (latest.length > 0 && !this.#fits(this.inUse, latest));
+    const { all, latest } = this.answers;
+    const isPreferred =
+      areSame(this.inUse, firstOfEachFamily(all.toSorted())) &&
+      this.inUse.every((one) => latest.includes(one));
+    return this.sightings.length > 0 || (all.length > 0 && !isPreferred);
   }
 
   agreesWith({ addresses }: Sighting): boolean {
-    return this.#fits(addresses, this.inUse.length === 0 ? NONE : this.addresses);
+    return areSame(addresses, this.inUse);
   }
 
-  /** The monitors that poll another address. Until a review has considered theirs, this monitor may be about to follow. */
+  /** The monitors whose results do not count. They count until a review has ended, because it may choose their address. */
   get monitorsElsewhere(): readonly string[] {
     const { addresses: own, inUse } = this;
     const isElsewhere = ({ addresses }: Sighting): boolean =>
@@ -97,13 +101,17 @@ export class KnownName {
     if (this.inUse.length === 0) this.inUse = firstOfEachFamily(addresses.toSorted());
   }
 
-  /** Chooses the addresses to use. @param answers tries an address from this monitor */
-  async review(poller: Poller, answers: (address: string) => Promise<boolean>): Promise<void> {
+  /**
+   * Chooses the addresses to use.
+   *
+   * @param tryHere returns true if an address answers this monitor
+   */
+  async review(poller: Poller, tryHere: (address: string) => Promise<boolean>): Promise<void> {
     const { inUse, sightings } = this;
     const working: string[] = [];
     const tried = new Map<string, boolean>();
     const works = async (address: string): Promise<boolean> => {
-      if (!tried.has(address) && (await answers(address))) working.push(address);
+      if (!tried.has(address) && (await tryHere(address))) working.push(address);
       // A firewall may hide a cache from this monitor.
       const isGood = working.includes(address) || sightings.some((one) => one.working?.includes(address));
       tried.set(address, isGood);
@@ -122,13 +130,5 @@ export class KnownName {
     if (!areSame(chosen, inUse)) this.inUse = chosen;
     this.working = poller === 'elsewhere' ? null : chosen.filter((one) => working.includes(one));
     this.#reviewedSightings = sightings;
-  }
-
-  /** Returns true if `polled` has the IP families of `all`, and no other address. */
-  #fits(polled: readonly string[], all: readonly string[]): boolean {
-    return (
-      polled.every((one) => all.includes(one)) &&
-      IP_FAMILIES.every((family) => ofFamily(all, family).length === 0 || ofFamily(polled, family).length > 0)
-    );
   }
 }

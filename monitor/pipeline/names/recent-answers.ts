@@ -1,4 +1,3 @@
-import { isIP } from 'node:net';
 import { IP_FAMILIES, type IpFamily, ofFamily } from './addresses.ts';
 
 /** An IP family ends once DNS has had no record of it for this long. */
@@ -15,7 +14,7 @@ const MAX_REPLACED = 16;
 /** What DNS has said of one name lately. */
 export class RecentAnswers {
   latest: readonly string[] = [];
-  /** The times at which other addresses took their place. Most names never need this map. */
+  /** The earlier addresses, and when each was replaced. Most names never need this map. */
   #replaced: Map<string, number> | null = null;
   #returns = 0;
   #answeredMs = 0;
@@ -36,8 +35,7 @@ export class RecentAnswers {
     const addresses = failed === undefined ? found : [...found, ...ofFamily(this.latest, failed)];
     for (const address of addresses.filter((one) => !this.latest.includes(one)))
       this.#returns = this.#replaced?.delete(address) ? this.#returns + 1 : 0;
-    for (const old of this.latest) {
-      if (addresses.includes(old) || !addresses.some((one) => isIP(one) === isIP(old))) continue;
+    for (const old of this.latest.filter((one) => !addresses.includes(one))) {
       this.#replaced ??= new Map();
       this.#replaced.set(old, nowMs);
     }
@@ -46,7 +44,7 @@ export class RecentAnswers {
         this.#replaced?.delete(old);
     if (this.#replaced?.size === 0) this.forget();
     for (const family of IP_FAMILIES) {
-      const isMissing = family !== failed && ofFamily(addresses, family).length === 0;
+      const isMissing = ofFamily(addresses, family).length === 0;
       this.#missingSinceMs[family] = isMissing ? (this.#missingSinceMs[family] ?? nowMs) : null;
     }
     this.latest = addresses;
