@@ -10,7 +10,14 @@ import { PATIENCE_MS } from './names/address-book.ts';
 import { FAMILY_END_MS, MEMORY_MS } from './names/recent-answers.ts';
 import { configOf, NamedMonitor, type NamedMonitorOptions, type Zone } from './testing/named-cdn.ts';
 
-const [A, B, WRONG, A6, B6] = ['192.0.2.1', '192.0.2.2', '192.0.2.99', '2001:db8::1', '2001:db8::2'];
+const [A, B, C, WRONG, A6, B6] = [
+  '192.0.2.1',
+  '192.0.2.2',
+  '192.0.2.3',
+  '192.0.2.99',
+  '2001:db8::1',
+  '2001:db8::2',
+];
 
 /** A round of lookups, and the tick that applies its result. */
 const ROUND_MS = 12_000;
@@ -59,6 +66,49 @@ describe('caches that are listed by name', () => {
     await monitor.pass(30_000);
     assert.deepEqual([monitor.polled, monitor.changes], [[A], 0]);
     assert.match(monitor.lines.join(), /several addresses of one IP family/);
+  });
+
+  it('are polled at the same one of several addresses, whichever a monitor had first', async () => {
+    const zone: Zone = { 'e0.test': [B] };
+    const monitor = await monitorOf(zone, [A, B]);
+    zone['e0.test'] = [B, A];
+    await monitor.pass(ROUND_MS);
+    assert.deepEqual(monitor.polled, [A]);
+  });
+
+  it("take another monitor's address while DNS is silent for all of them", async () => {
+    const zone = new Proxy({}, { get: () => ['silent'] });
+    const monitor = new NamedMonitor(await configOf(100), { zone, alive: new Set([A]) });
+    await Promise.all([monitor.follow(), monitor.pass(PATIENCE_MS)]);
+    monitor.names.caches.compare(
+      new Map([['e0.test', [{ monitor: 'tm-2', addresses: [A], working: null }]]]),
+    );
+    await monitor.pass(7000);
+    assert.deepEqual([monitor.known, monitor.changes], [[A], 1]);
+  });
+
+  it('get no trial poll while they are OFFLINE', async () => {
+    const zone: Zone = { 'e0.test': [A] };
+    const config = await configOf(1, (text) => text.replace('e0.test', '$&, status: OFFLINE'));
+    const monitor = new NamedMonitor(config, { zone, alive: new Set([A]), pollerOf: () => 'nobody' });
+    await monitor.follow();
+    zone['e0.test'] = [B];
+    await monitor.pass(ROUND_MS);
+    assert.deepEqual([monitor.known, monitor.trials], [[B], []]);
+  });
+
+  it('give another monitor time to agree, even if they have differed from DNS for long', async () => {
+    const zone: Zone = { 'e0.test': [A] };
+    const monitor = await monitorOf(zone, [A]);
+    zone['e0.test'] = [WRONG];
+    await monitor.pass(60_000);
+    monitor.names.caches.compare(
+      new Map([['e0.test', [{ monitor: 'tm-2', addresses: [WRONG], working: null }]]]),
+    );
+    await monitor.pass(5000);
+    assert.doesNotMatch(monitor.lines.join(), /tm-2/);
+    await monitor.pass(10_000);
+    assert.match(monitor.lines.join(), /tm-2/);
   });
 
   it('are not held up by a name that hangs', async () => {
@@ -202,6 +252,16 @@ describe('a name with changing answers', () => {
     monitor.live.delete(A);
     await monitor.pass(ROUND_MS);
     assert.deepEqual(monitor.known, [B]);
+  });
+
+  it('follows a move to a third address', async () => {
+    let count = 0;
+    const zone: Zone = { 'e0.test': () => [count++ % 2 === 0 ? A : B] };
+    const monitor = await monitorOf(zone, [A, B, C]);
+    await monitor.pass(30_000);
+    zone['e0.test'] = [C];
+    await monitor.pass(ROUND_MS);
+    assert.deepEqual(monitor.known, [C]);
   });
 
   it('follows a move that is undone', async () => {

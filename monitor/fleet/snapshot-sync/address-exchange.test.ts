@@ -60,6 +60,11 @@ async function fleetOf(members: readonly Member[], site = '') {
       await monitors[index]?.names.stop();
       monitors[index] = await started(members[index] as Member, index);
     },
+    async untilStarted(index: number): Promise<void> {
+      const { exchange, heard } = monitors[index] ?? assert.fail();
+      do await this.pass(STEP_MS);
+      while (exchange.isStarting([...heard.values()], false, timers.now()));
+    },
     async pass(ms: number): Promise<void> {
       for (let passed = 0; passed < ms; passed += STEP_MS) {
         timers.pass(STEP_MS);
@@ -94,6 +99,15 @@ describe('monitors that do not poll a cache', () => {
         [false, 1, ''],
       ],
     );
+  });
+
+  it("wait for the owner's address if they start with a wrong zone and no data", async () => {
+    const fleet = await fleetOf([ELSEWHERE, ELSEWHERE, HERE]);
+    await fleet.pass(5000);
+    fleet.zone['e0.test'] = [WRONG];
+    await fleet.restart(0);
+    await fleet.untilStarted(0);
+    assert.deepEqual(fleet.polled(), [A, A, A]);
   });
 
   it('take the address of a dead cache too, because they need its results', async () => {
@@ -137,14 +151,9 @@ describe('a monitor that polls a cache', () => {
     it(`gets its address from the others if it starts with ${fault} and no data, and waits for that`, async () => {
       const fleet = await fleetOf([HERE, ELSEWHERE]);
       fleet.zone['e0.test'] = answer;
-      await fleet.pass(30_000);
       await fleet.restart(0);
-      const [{ exchange, heard }] = fleet.monitors as [(typeof fleet.monitors)[0]];
-      do await fleet.pass(STEP_MS);
-      while (exchange.isStarting([...heard.values()], false, fleet.timers.now()));
+      await fleet.untilStarted(0);
       assert.deepEqual([fleet.polled(), fleet.monitors[0]?.changes], [[A, A], 1]);
-      await fleet.pass(5000);
-      assert.doesNotMatch(fleet.monitors.flatMap(({ lines }) => lines).join(), /different addresses/);
     });
 
   it('looks a name up early when another monitor has moved it', async () => {

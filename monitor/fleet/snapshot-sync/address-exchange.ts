@@ -1,5 +1,4 @@
 import { hash } from 'node:crypto';
-import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { bareName } from '../../../common/final-dot.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
@@ -81,7 +80,7 @@ export class AddressExchange {
   receive({ id, disputes, table }: AddressState, sentMs: number): void {
     if (table !== undefined) {
       this.#tables.set(id, {
-        table: new Map(table.map(([name, all]) => [name, usable(all)])),
+        table: new Map(table.map(([name, all]) => [name, firstOfEachFamily(all)])),
         differing: null,
       });
       this.#revision = null;
@@ -133,7 +132,7 @@ export class AddressExchange {
     const seenFor = (name: string): Sighting[] => getOrCreate(sightings, name, () => []);
     for (const [monitor, { names }] of this.#lists)
       for (const [name, addresses, working] of monitor === this.#self ? [] : names)
-        seenFor(name).push({ monitor, addresses: usable(addresses), working });
+        seenFor(name).push({ monitor, addresses: firstOfEachFamily(addresses), working });
     for (const { monitor, id } of this.#users) {
       const other = this.#tables.get(id);
       if (other === undefined) continue;
@@ -161,7 +160,5 @@ export class AddressExchange {
     this.news = lists.length === 0 ? '' : shortHash(lists.sort());
   }
 }
-
-const usable = (addresses: readonly string[]): readonly string[] => firstOfEachFamily(addresses.filter(isIP));
 
 const shortHash = (lines: readonly string[]): string => hash('sha256', lines.join('\n')).slice(0, 16);

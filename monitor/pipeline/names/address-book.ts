@@ -183,9 +183,8 @@ export class AddressBook {
       if (isDeepStrictEqual(relevant, known.sightings)) continue;
       const isNew = known.sightings.length === 0;
       known.sightings = relevant;
-      // The other monitor may have seen a change in DNS first. Results of an earlier trial are outdated.
+      // The other monitor may have seen a change in DNS first.
       if (isNew && !this.#lookups.has(known)) this.#lookups.add(known);
-      if (isNew) known.working = null;
       const state = this.#unsettled.get(known);
       if (isNew && state !== undefined) state.disputedMs = this.#timers.now();
       this.#reviewIfUnsettled(known, true);

@@ -46,7 +46,7 @@ async function chooseInFamily(
   const seen = sightings.flatMap(({ addresses }) => ofFamily(addresses, family));
   const others = [...new Set(seen)].filter((one) => one !== current).sort();
   const isTrusted = trust === 'always' || (trust === 'confirmed' && isConfirmed);
-  const fallback = isTrusted && !inDns.some((one) => one === current) ? (inDns[0] ?? current) : current;
+  const fallback = isTrusted ? (inDns[0] ?? current) : current;
   // A wrong zone must not double the polls of healthy caches.
   if (others.length === 0 && fallback === current) return current;
   for (const address of [current, ...others.slice(0, MAX_TRIED)])

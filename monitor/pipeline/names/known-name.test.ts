@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { KnownName } from './known-name.ts';
+
+describe('a name', () => {
+  it('keeps its first address if that arrives while a trial fails', async () => {
+    const known = new KnownName({ name: 'e.test', addresses: [], isAbsolute: false });
+    known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], working: null }];
+    await known.review('here', async () => {
+      known.receive({ addresses: ['192.0.2.1'], isAbsolute: true, isLocal: false }, 0);
+      return false;
+    });
+    assert.deepEqual(known.inUse, ['192.0.2.1']);
+  });
+
+  it('shows other monitors no loopback address that 0.4.0 has saved for its own server', () => {
+    const known = new KnownName({ name: 'e.test', addresses: ['127.0.1.1'], isAbsolute: false });
+    known.receive({ addresses: ['127.0.1.1'], isAbsolute: false, isLocal: true }, 0);
+    assert.deepEqual([known.inUse, known.addresses], [[], ['127.0.1.1']]);
+  });
+});
