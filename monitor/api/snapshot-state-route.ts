@@ -31,6 +31,7 @@ const trialResult = object({
 });
 
 const addresses = list(string(), 'The addresses in use, at most one of each IP family.');
+const isAbsolute = boolean('True if the name has resolved as written, without a search domain.');
 
 const addressState = object(
   {
@@ -43,6 +44,7 @@ const addressState = object(
           tuple([
             { name: string() },
             { addresses },
+            { isAbsolute },
             { working: nullable(list(string(), 'Those that have passed a trial. Null if it tries none.')) },
           ]),
         ),
@@ -51,7 +53,10 @@ const addressState = object(
     ),
   },
   {
-    table: list(tuple([{ name: string() }, { addresses }]), 'The host names of all caches that follow DNS.'),
+    table: list(
+      tuple([{ name: string() }, { addresses }, { isAbsolute }]),
+      'The host names of all caches that follow DNS.',
+    ),
   },
 );
 

@@ -81,7 +81,7 @@ describe('caches that are listed by name', () => {
     const monitor = new NamedMonitor(await configOf(100), { zone, alive: new Set([A]) });
     await Promise.all([monitor.follow(), monitor.pass(PATIENCE_MS)]);
     monitor.names.caches.compare(
-      new Map([['e0.test', [{ monitor: 'tm-2', addresses: [A], working: null }]]]),
+      new Map([['e0.test', [{ monitor: 'tm-2', addresses: [A], isAbsolute: true, working: null }]]]),
     );
     await monitor.pass(7000);
     assert.deepEqual([monitor.known, monitor.changes], [[A], 1]);
@@ -103,7 +103,7 @@ describe('caches that are listed by name', () => {
     zone['e0.test'] = [WRONG];
     await monitor.pass(60_000);
     monitor.names.caches.compare(
-      new Map([['e0.test', [{ monitor: 'tm-2', addresses: [WRONG], working: null }]]]),
+      new Map([['e0.test', [{ monitor: 'tm-2', addresses: [WRONG], isAbsolute: true, working: null }]]]),
     );
     await monitor.pass(5000);
     assert.doesNotMatch(monitor.lines.join(), /tm-2/);

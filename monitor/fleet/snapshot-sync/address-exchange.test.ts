@@ -139,6 +139,7 @@ describe('monitors that do not poll a cache', () => {
     const owner = (address: string, works: boolean) => ({
       monitor: address,
       addresses: [address],
+      isAbsolute: true,
       working: works ? [address] : [],
     });
     assert.deepEqual(copyAddresses({ inUse: [A], sightings: [owner(A, false), owner(B, true)] }), [B]);
@@ -155,6 +156,18 @@ describe('a monitor that polls a cache', () => {
       await fleet.untilStarted(0);
       assert.deepEqual([fleet.polled(), fleet.monitors[0]?.changes], [[A, A], 1]);
     });
+
+  it("does not revive a deleted cache with a search domain's wildcard if it starts without data", async () => {
+    const fleet = await fleetOf([HERE, HERE, ELSEWHERE]);
+    await fleet.pass(1000);
+    Object.assign(fleet.zone, { 'e0.test': [], '*.corp': [WRONG] });
+    fleet.alive.add(WRONG).delete(A);
+    await fleet.restart(0);
+    await fleet.untilStarted(0);
+    assert.deepEqual(fleet.polled(), [A, A, A]);
+    await fleet.pass(30_000);
+    assert.deepEqual([fleet.polled(), fleet.monitors[1]?.trials.includes(WRONG)], [[A, A, A], false]);
+  });
 
   it('looks a name up early when another monitor has moved it', async () => {
     const fleet = await fleetOf([HERE, HERE]);

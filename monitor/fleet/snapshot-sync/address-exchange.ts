@@ -26,8 +26,8 @@ export class AddressExchange {
   news = '';
   readonly #self: string;
   readonly #book: AddressBook;
-  /** The own table, and those of the contacts. `differing` compares one with the own. */
-  readonly #tables = new Map<string, { readonly table: AddressTable; differing: readonly string[] | null }>();
+  /** The own table, and those of the contacts. `differing` has the entries that are not as in the own. */
+  readonly #tables = new Map<string, { readonly table: AddressTable; differing: AddressTable | null }>();
   /** Keyed by monitor. An empty list replaces an earlier one, and then expires. */
   readonly #lists = new Map<string, { readonly names: Rows; readonly heardMs: number }>();
   #own: { readonly table: AddressTable | null; readonly id: string } = { table: null, id: '' };
@@ -74,13 +74,15 @@ export class AddressExchange {
     const disputes = Array.from(this.#lists, ([monitor, { names, heardMs }]) => {
       return { monitor, names, ageMs: Math.max(0, Math.round(nowMs - heardMs)) };
     });
-    return { id: this.#id(), disputes, ...(wantsTable && { table: [...table] }) };
+    return { id: this.#id(), disputes, ...(wantsTable && { table: rowsOf(table) }) };
   }
 
   receive({ id, disputes, table }: AddressState, sentMs: number): void {
     if (table !== undefined) {
       this.#tables.set(id, {
-        table: new Map(table.map(([name, all]) => [name, firstOfEachFamily(all)])),
+        table: new Map(
+          table.map(([name, all, isAbsolute]) => [name, { addresses: firstOfEachFamily(all), isAbsolute }]),
+        ),
         differing: null,
       });
       this.#revision = null;
@@ -120,9 +122,9 @@ export class AddressExchange {
   #id(): string {
     const { table } = this.#book;
     if (table === this.#own.table) return this.#own.id;
-    this.#own = { table, id: shortHash(Array.from(table, String).sort()) };
+    this.#own = { table, id: shortHash(rowsOf(table).map(String).sort()) };
     for (const other of this.#tables.values()) other.differing = null;
-    this.#tables.set(this.#own.id, { table, differing: [] });
+    this.#tables.set(this.#own.id, { table, differing: new Map() });
     return this.#own.id;
   }
 
@@ -131,27 +133,29 @@ export class AddressExchange {
     const sightings = new Map<string, Sighting[]>();
     const seenFor = (name: string): Sighting[] => getOrCreate(sightings, name, () => []);
     for (const [monitor, { names }] of this.#lists)
-      for (const [name, addresses, working] of monitor === this.#self ? [] : names)
-        seenFor(name).push({ monitor, addresses: firstOfEachFamily(addresses), working });
+      for (const [name, addresses, isAbsolute, working] of monitor === this.#self ? [] : names)
+        seenFor(name).push({ monitor, addresses: firstOfEachFamily(addresses), isAbsolute, working });
     for (const { monitor, id } of this.#users) {
       const other = this.#tables.get(id);
       if (other === undefined) continue;
-      other.differing ??= [...other.table]
-        .filter(([name, addresses]) => !areSame(addresses, this.#book.table.get(name) ?? addresses))
-        .map(([name]) => name);
-      for (const name of other.differing)
+      other.differing ??= new Map(
+        [...other.table].filter(
+          ([name, { addresses }]) => !areSame(addresses, this.#book.table.get(name)?.addresses ?? addresses),
+        ),
+      );
+      for (const [name, entry] of other.differing)
         if (!seenFor(name).some((one) => one.monitor === monitor))
-          seenFor(name).push({ monitor, addresses: other.table.get(name) ?? [], working: null });
+          seenFor(name).push({ ...entry, monitor, working: null });
     }
     return sightings;
   }
 
   #writeOwnList(nowMs: number): void {
     const rows = this.#book.disputed.map(
-      ({ name, inUse, working }) => [bareName(name), inUse, working] as const,
+      ({ name, inUse, isAbsolute, working }) => [bareName(name), inUse, isAbsolute, working] as const,
     );
-    const untried = rows.filter(([, , working]) => working === null).slice(0, MAX_UNTRIED);
-    const names = [...rows.filter(([, , working]) => working !== null), ...untried];
+    const untried = rows.filter(([, , , working]) => working === null).slice(0, MAX_UNTRIED);
+    const names = [...rows.filter(([, , , working]) => working !== null), ...untried];
     if (names.length > 0 || this.#lists.get(this.#self)?.names.length)
       this.#lists.set(this.#self, { names, heardMs: nowMs });
     const lists = [...this.#lists].flatMap(([monitor, list]) =>
@@ -160,5 +164,8 @@ export class AddressExchange {
     this.news = lists.length === 0 ? '' : shortHash(lists.sort());
   }
 }
+
+const rowsOf = (table: AddressTable): NonNullable<AddressState['table']> =>
+  Array.from(table, ([name, { addresses, isAbsolute }]) => [name, addresses, isAbsolute]);
 
 const shortHash = (lines: readonly string[]): string => hash('sha256', lines.join('\n')).slice(0, 16);

@@ -23,7 +23,7 @@ export interface AddressBookOptions {
 }
 
 /** The addresses in use, keyed by bare name. */
-export type AddressTable = ReadonlyMap<string, readonly string[]>;
+export type AddressTable = ReadonlyMap<string, Pick<Sighting, 'addresses' | 'isAbsolute'>>;
 
 const TICK_MS = 1000;
 
@@ -101,7 +101,9 @@ export class AddressBook {
 
   /** It stays the same object until an address changes. */
   get table(): AddressTable {
-    this.#table ??= new Map(Array.from(this.#names, ([name, { inUse }]) => [name, inUse]));
+    this.#table ??= new Map(
+      Array.from(this.#names, ([name, { inUse, isAbsolute }]) => [name, { addresses: inUse, isAbsolute }]),
+    );
     return this.#table;
   }
 

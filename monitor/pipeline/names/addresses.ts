@@ -18,6 +18,8 @@ export interface Sighting {
   readonly monitor: string;
   /** At most one of each IP family. */
   readonly addresses: readonly string[];
+  /** True if the name has resolved there as written, without a search domain. */
+  readonly isAbsolute: boolean;
   /** Those that have just answered that monitor, or null if it does not try addresses of this name. */
   readonly working: readonly string[] | null;
 }

@@ -1,16 +1,26 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { settle } from '../../../common/testing/manual-time.ts';
 import { KnownName } from './known-name.ts';
 
 describe('a name', () => {
   it('keeps its first address if that arrives while a trial fails', async () => {
     const known = new KnownName({ name: 'e.test', addresses: [], isAbsolute: false });
-    known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], working: null }];
+    known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], isAbsolute: true, working: null }];
     await known.review('here', async () => {
+      await settle();
       known.receive({ addresses: ['192.0.2.1'], isAbsolute: true, isLocal: false }, 0);
       return false;
     });
     assert.deepEqual(known.inUse, ['192.0.2.1']);
+  });
+
+  it("counts another monitor's results until its address has been considered", async () => {
+    const known = new KnownName({ name: 'e.test', addresses: ['192.0.2.1'], isAbsolute: true });
+    known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], isAbsolute: true, working: null }];
+    assert.deepEqual(known.monitorsElsewhere, []);
+    await known.review('here', async () => true);
+    assert.deepEqual(known.monitorsElsewhere, ['tm-2']);
   });
 
   it('shows other monitors no loopback address that 0.4.0 has saved for its own server', () => {

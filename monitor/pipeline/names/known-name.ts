@@ -37,6 +37,8 @@ export class KnownName {
   readonly answers = new RecentAnswers();
   /** The addresses of a local `Answer`. They apply only while there are no others. */
   #local: readonly string[] = NONE;
+  /** True if the last answer has come from a search domain. */
+  #isSearched = false;
   #reviewedSightings: readonly Sighting[] = NONE;
   /** True once the address from DNS has been left for one that works, until DNS has another. */
   #isRefuted = false;
@@ -90,6 +92,7 @@ export class KnownName {
   receive({ addresses, isAbsolute, isLocal, failure }: Answer, nowMs: number): void {
     this.isAbsolute ||= isAbsolute;
     this.error = failure?.error ?? null;
+    this.#isSearched = !isAbsolute && !isLocal;
     this.#local = isLocal ? addresses : NONE;
     if (isLocal) {
       this.inUse = this.inUse.filter((one) => !addresses.includes(one));
@@ -107,6 +110,7 @@ export class KnownName {
    * @param tryHere returns true if an address answers this monitor
    */
   async review(poller: Poller, tryHere: (address: string) => Promise<boolean>): Promise<void> {
+    this.#leaveSearchDomain();
     const { inUse, sightings } = this;
     const working: string[] = [];
     const tried = new Map<string, boolean>();
@@ -118,9 +122,10 @@ export class KnownName {
       return isGood;
     };
     const trust = this.#isRefuted ? 'never' : poller === 'nobody' ? 'always' : 'confirmed';
-    const situation = { inUse, sightings, trust, answers: this.answers } as const;
-    const chosen =
-      poller === 'elsewhere' ? copyAddresses(situation) : await chooseAddresses(situation, works);
+    // A wildcard in another monitor's search domain must not revive a dead cache.
+    const usable = sightings.filter(({ isAbsolute }) => isAbsolute || !this.isAbsolute);
+    const situation = { inUse, sightings: usable, trust, answers: this.answers } as const;
+    const chosen = poller === 'elsewhere' ? copyAddresses(this) : await chooseAddresses(situation, works);
     // A lookup has brought the first addresses meanwhile.
     if (this.inUse !== inUse) return;
     // A name that alternates with a dead address is a flapping zone, or has moved.
@@ -130,5 +135,14 @@ export class KnownName {
     if (!areSame(chosen, inUse)) this.inUse = chosen;
     this.working = poller === 'elsewhere' ? null : chosen.filter((one) => working.includes(one));
     this.#reviewedSightings = sightings;
+  }
+
+  /** A monitor without saved addresses cannot know that a deleted name has once resolved as written. */
+  #leaveSearchDomain(): void {
+    const other =
+      this.#isSearched && this.sightings.find((one) => one.isAbsolute && one.addresses.length > 0);
+    if (!other) return;
+    [this.isAbsolute, this.#isSearched] = [true, false];
+    this.inUse = this.answers.latest = other.addresses;
   }
 }
