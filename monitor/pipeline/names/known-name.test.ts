@@ -1,17 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { settle } from '../../../common/testing/manual-time.ts';
 import { KnownName } from './known-name.ts';
 
 describe('a name', () => {
-  it('keeps its first address if that arrives while a trial fails', async () => {
-    const known = new KnownName({ name: 'e.test', addresses: [], isAbsolute: false });
-    known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], isAbsolute: true, working: null }];
-    await known.review('here', async () => {
-      await settle();
-      known.receive({ addresses: ['192.0.2.1'], isAbsolute: true, isLocal: false }, 0);
-      return false;
-    });
+  it("does not take an address from another monitor's search domain once it has resolved as written", async () => {
+    const known = new KnownName({ name: 'e.test', addresses: ['192.0.2.1'], isAbsolute: true });
+    known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], isAbsolute: false, working: null }];
+    await known.review('here', async (address) => address === '192.0.2.2');
     assert.deepEqual(known.inUse, ['192.0.2.1']);
   });
 

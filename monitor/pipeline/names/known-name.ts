@@ -126,8 +126,6 @@ export class KnownName {
     const usable = sightings.filter(({ isAbsolute }) => isAbsolute || !this.isAbsolute);
     const situation = { inUse, sightings: usable, trust, answers: this.answers } as const;
     const chosen = poller === 'elsewhere' ? copyAddresses(this) : await chooseAddresses(situation, works);
-    // A lookup has brought the first addresses meanwhile.
-    if (this.inUse !== inUse) return;
     // A name that alternates with a dead address is a flapping zone, or has moved.
     if ([...tried.values()].includes(false)) this.answers.forget();
     const isInDns = (address: string): boolean => this.answers.latest.includes(address);
