@@ -1,13 +1,12 @@
-// Own process: it changes the user.
+// Own process: it replaces a function of node:fs, because root may write into any folder.
 import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { prepareDataFolder } from './data-folder.ts';
-
-// Root may write into any folder.
-if (process.getuid?.() === 0) process.setuid?.(65_534);
 
 describe('the data folder', () => {
   const root = mkdtempSync(join(tmpdir(), 'data-'));
@@ -22,6 +21,11 @@ describe('the data folder', () => {
   });
 
   it('without write permission is refused, unless a monitor has used it before', async (t) => {
+    t.mock.method(fs, 'access', async (path: string, mode = 0) => {
+      const allowed = (await fs.stat(path)).mode >> 6;
+      if ((allowed & mode) !== mode) throw Object.assign(new Error('EACCES'), { code: 'EACCES' });
+    });
+    syncBuiltinESMExports();
     const [unused, used] = [join(root, 'unused'), join(root, 'used')];
     mkdirSync(unused, 0o500);
     assert.equal(await prepareDataFolder(used), null);
