@@ -43,12 +43,15 @@ test('a monitor starts on a read-only disk, and writes its files once it can', {
   await until('the message', () => /cannot write to the error log .*EROFS/.test(child.stderr));
   child.signal('SIGHUP');
   await until('the reload', () => child.stdout.includes('reloaded both config files'));
+  // Requests before the monitor was ready have counted as errors too.
+  const errors = async () => /^tm_errors_total (\d+)$/m.exec((await folder.get('/metrics')).text)?.[1];
+  const errorsBefore = await errors();
   folder.write({ monitor: { log_location_error: join(disk, 'other.log') } });
   child.signal('SIGHUP');
   // No good version of the file follows, so only a retry can write the backup files.
   fs.writeFileSync(cdnFile, 'broken');
   await until('the bad file', () => child.stdout.includes('the last good version stays in force'));
-  await until('the refusal', async () => (await folder.get('/metrics')).text.includes('tm_errors_total 1'));
+  await until('the refusal', async () => (await errors()) !== errorsBefore);
 
   const inside = ['--target', `${child.pid}`, '--user', '--mount', '--preserve-credentials'];
   execFileSync('nsenter', [...inside, 'mount', '-o', 'remount,rw,bind', disk]);

@@ -36,8 +36,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^(DeliveryServiceState.disabledLocations\[|DsStatValue.value\[|ObservationsRequest)/,
   // IPv6, several interfaces, and other caches than Traffic Server.
   /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.host)$|\.interfaceLimitKbps/,
-  // These monitors use Traffic Ops.
-  /^Overview.(cdnFile$|differingFiles\[)|^SnapshotState.(files|endpoints)/,
+  // These monitors use Traffic Ops, and no host names.
+  /^Overview.(cdnFile$|differingFiles\[|nameProblems\[)|^SnapshotState.(files|endpoints|addresses)/,
   // No snapshot changes the polls.
   /^SnapshotState.trial/,
   // Traffic Ops 8 does not send it.
