@@ -70,21 +70,50 @@ export function encodeCache(server: CacheServer): unknown {
   };
 }
 
-/** Returns the cache with one copy of each string and list that caches have in common, to save memory. */
-export const withSharedStrings = (cache: CacheServer, shared: StringInterner): CacheServer => ({
-  ...cache,
-  status: shared.text(cache.status),
-  cachegroup: shared.text(cache.cachegroup),
-  profile: shared.text(cache.profile),
-  type: shared.text(cache.type),
+/**
+ * Returns the cache with one copy of each string and list that caches have in common, to save memory. The fields are
+ * spelled out, because an object that starts with a spread is a third larger.
+ */
+export const withSharedStrings = (
+  {
+    name,
+    fqdn,
+    status,
+    cachegroup,
+    profile,
+    port,
+    httpsPort,
+    type,
+    hashId,
+    deliveryServices,
+    interfaces,
+    ...optional
+  }: CacheServer,
+  shared: Pick<StringInterner, 'text' | 'list'>,
+): CacheServer => ({
+  name,
+  fqdn,
+  status: shared.text(status),
+  cachegroup: shared.text(cachegroup),
+  profile: shared.text(profile),
+  port,
+  httpsPort,
+  type: shared.text(type),
   // The hash ID usually equals the name, but is a separate string.
-  hashId: cache.hashId === cache.name ? cache.name : cache.hashId,
-  deliveryServices: shared.list(cache.deliveryServices),
-  interfaces: cache.interfaces.map((each) => ({
-    ...each,
+  hashId: hashId === name ? name : hashId,
+  deliveryServices: shared.list(deliveryServices),
+  interfaces: interfaces.map((each) => ({
     name: shared.text(each.name),
-    addresses: each.addresses.map((address) => ({ ...address, gateway: shared.text(address.gateway) })),
+    monitor: each.monitor,
+    maxBandwidth: each.maxBandwidth,
+    mtu: each.mtu,
+    addresses: each.addresses.map(({ address, gateway, serviceAddress }) => ({
+      address,
+      gateway: shared.text(gateway),
+      serviceAddress,
+    })),
   })),
+  ...optional,
 });
 
 /** A large CDN has millions of these entries, so the usual `{"xmlId":"…"}` is read directly. */

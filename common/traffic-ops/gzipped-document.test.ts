@@ -20,6 +20,22 @@ test('a document comes back byte for byte, whatever its bytes are', async () => 
   );
 });
 
+test('the bytes of a large document are freed after use, also after a failure', async () => {
+  const text = 'x'.repeat(2 ** 20);
+  const document = documentOf(text);
+  const lent: Buffer[] = [];
+  const read = async (bytes: Buffer): Promise<string> => {
+    if (lent.push(bytes) === 1) throw new Error('the disk is full');
+    return bytes.toString();
+  };
+  await assert.rejects(document.withBytes(read), /full/);
+  assert.equal(await document.withBytes(read), text);
+  assert.deepEqual(
+    lent.map(({ buffer }) => buffer.byteLength),
+    [0, 0],
+  );
+});
+
 test('a document that came compressed is not compressed again', () => {
   const bytes = Buffer.from('{"a":1}');
   const gzipped = gzipSync(bytes);

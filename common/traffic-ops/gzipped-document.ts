@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { gunzipSync, gzip, gzipSync } from 'node:zlib';
 import { decompress } from './response-body.ts';
+import { release, scratchSize } from './scratch-buffers.ts';
 
 const gzipAsync = promisify(gzip);
 
@@ -37,6 +38,14 @@ export class GzippedDocument {
     );
   }
 
+  /** Keeps gzipped bytes as they are. @throws ResponseTooLarge, or Error for invalid gzip */
+  static async fromGzip(gzipped: Buffer, maxBytes: number): Promise<GzippedDocument> {
+    const bytes = await decompress(gzipped, maxBytes, scratchSize);
+    const document = new GzippedDocument(bytes, gzipped);
+    release(bytes);
+    return document;
+  }
+
   equals(other: GzippedDocument): boolean {
     return this.size === other.size && this.#digest === other.#digest;
   }
@@ -49,6 +58,12 @@ export class GzippedDocument {
   /** Returns the original bytes, decompressed in the thread pool. */
   decompressAsync(): Promise<Buffer> {
     return decompress(this.gzipped, this.size);
+  }
+
+  /** Calls `use` with the original bytes, and frees them afterwards. It must not keep them. */
+  async withBytes<Result>(use: (bytes: Buffer) => Promise<Result>): Promise<Result> {
+    const bytes = await decompress(this.gzipped, this.size, scratchSize);
+    return use(bytes).finally(() => release(bytes));
   }
 }
 

@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { crc32, gunzip } from 'node:zlib';
 import { codeOf } from '../log.ts';
+import { scratchSize } from './scratch-buffers.ts';
 
 /**
  * The default response size limit: twice the CDN snapshot of 10,000 caches with 200 delivery services each.
@@ -35,21 +36,33 @@ export async function receive(stream: Readable, maxBytes: number): Promise<RawBo
 }
 
 /**
- * Joins and decompresses a body.
+ * Joins and decompresses a body. The caller may `release` the result.
  * @throws ResponseTooLarge, or Error for invalid gzip
  */
 export async function decodeBody({ chunks }: RawBody, isGzipped: boolean, maxBytes: number): Promise<Buffer> {
-  const bytes = Buffer.concat(chunks);
-  return isGzipped && bytes.length > 0 ? decompress(bytes, maxBytes) : bytes;
+  const size = chunks.reduce((sum, { length }) => sum + length, 0);
+  if (isGzipped && size > 0) return decompress(Buffer.concat(chunks), maxBytes, scratchSize);
+  const bytes = Buffer.allocUnsafe(scratchSize(size));
+  let end = 0;
+  for (const chunk of chunks) end += chunk.copy(bytes, end);
+  return bytes.subarray(0, end);
 }
 
 const gunzipAsync = promisify(gunzip);
 
-/** Decompresses in the thread pool. @throws ResponseTooLarge */
-export async function decompress(gzipped: Buffer, maxBytes: number): Promise<Buffer> {
+/**
+ * Decompresses in the thread pool.
+ * @param allocated returns the size to allocate for this many bytes
+ * @throws ResponseTooLarge
+ */
+export async function decompress(
+  gzipped: Buffer,
+  maxBytes: number,
+  allocated = (bytes: number) => bytes,
+): Promise<Buffer> {
   // A gzip stream ends with its original size. A single chunk of that size avoids a copy on the main thread.
   const claimed = gzipped.length < 4 ? 0 : gzipped.readUInt32LE(gzipped.length - 4);
-  const chunkSize = Math.max(Math.min(claimed, maxBytes) + 1, 16_384);
+  const chunkSize = Math.max(allocated(Math.min(claimed, maxBytes) + 1), 16_384);
   try {
     return await gunzipAsync(gzipped, { chunkSize, maxOutputLength: Math.max(1, maxBytes) });
   } catch (error) {

@@ -7,6 +7,7 @@ import { type ClientCertificate, refusalReason } from './client-certificate.ts';
 import { TrafficOpsError } from './errors.ts';
 import { HttpExchange, type HttpResponse, type Request } from './exchange.ts';
 import { GzippedDocument } from './gzipped-document.ts';
+import { release } from './scratch-buffers.ts';
 import { parseAlerts, quoteResponse, SessionSecrets } from './server-messages.ts';
 
 export interface Connection {
@@ -232,7 +233,7 @@ export class TrafficOpsSession {
       reason = messageOf(error);
     }
     if (bytes === undefined) throw this.#failed('GET', url, answer, 'decode', reason);
-    return GzippedDocument.of(bytes, known);
+    return GzippedDocument.of(bytes, known).finally(() => release(answer.body));
   }
 
   /** Builds an error that quotes the server's message, with secrets masked. */

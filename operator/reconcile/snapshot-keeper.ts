@@ -38,6 +38,7 @@ export interface TrafficOpsFacts {
 }
 
 const gzipAsync = promisify(gzip);
+const gzipTightly = (bytes: Buffer): Promise<Buffer> => gzipAsync(bytes, { level: 9 });
 
 export interface KeeperOptions {
   readonly cdn: CdnName;
@@ -253,8 +254,8 @@ export class SnapshotKeeper {
     const isUnchanged = before?.monitoring === snapshot.monitoring && before.crConfig === snapshot.crConfig;
     if (this.#gzipped !== null && isUnchanged) return;
     // Keeps the documents as Traffic Ops sent them: monitors start from these while Traffic Ops is down.
-    const monitoring = await gzipAsync(await monitoringDocument.decompressAsync(), { level: 9 });
-    const crConfig = await gzipAsync(await snapshot.crConfig.document.decompressAsync(), { level: 9 });
+    const monitoring = await monitoringDocument.withBytes(gzipTightly);
+    const crConfig = await snapshot.crConfig.document.withBytes(gzipTightly);
     this.#gzipped = { monitoring, crConfig };
     this.#options.onChange();
   }

@@ -67,7 +67,7 @@ export class BackupFiles {
       const known = this.#written.get(file);
       if (known?.equals(document) && (await touchIfPresent(file, document.size))) return;
       this.#written.delete(file);
-      await replaceFile(file, await document.decompressAsync());
+      await document.withBytes((bytes) => replaceFile(file, bytes));
       this.#written.set(file, document);
     };
     await withDiskTimeout(file, write, this.#timeoutMs).catch((error: unknown) => {
@@ -119,7 +119,9 @@ export async function loadBackup(
   names: { readonly monitoring: string; readonly crConfig: string },
 ): Promise<BackupDocuments> {
   const monitoring = await loadMonitoring(monitoringDocument).catch(unusable(names.monitoring));
-  const crConfig = await loadCrConfig(crConfigDocument).then(validated).catch(unusable(names.crConfig));
+  const crConfig = await loadCrConfig(crConfigDocument, monitoring)
+    .then(validated)
+    .catch(unusable(names.crConfig));
   return { monitoring, monitoringDocument, crConfig };
 }
 

@@ -96,7 +96,8 @@ export class CdnFileRun {
     const { configuredCdn, monitorName } = this.#options;
     try {
       refuseIfCutOff(text, this.#state.validFileText);
-      const fetched = await loadCdnFile(text, { date: this.#dateOf(changedMs), configuredCdn, monitorName });
+      const options = { date: this.#dateOf(changedMs), configuredCdn, monitorName };
+      const fetched = await loadCdnFile(text, options, this.#state.accepted?.snapshot.monitoring);
       [this.#valid, this.#invalid] = [{ text, fetched }, null];
       this.#state.validFileText = text;
       return fetched;

@@ -6,6 +6,7 @@ import { decodeCrConfig } from '../cr-config.ts';
 import { decodeCrConfigServices } from '../cr-config-services.ts';
 import { decodeMonitoringBytes } from '../decode-monitoring.ts';
 import { keepProfiles, replaceStatuses } from '../edit-monitoring.ts';
+import { type PackedMonitoring, packMonitoring } from './cache-batches.ts';
 
 /** The work on a whole Traffic Ops document. Inputs and results are plain data, so they can cross threads. */
 export type DocumentJob =
@@ -20,7 +21,7 @@ export type DocumentJob =
   | ({ readonly kind: 'cdnFile' } & TranslationOptions);
 
 export interface JobResults {
-  readonly monitoring: ReturnType<typeof decodeMonitoringBytes>;
+  readonly monitoring: PackedMonitoring;
   readonly crConfig: ReturnType<typeof decodeCrConfig>;
   readonly crConfigServices: ReturnType<typeof decodeCrConfigServices>;
   readonly statuses: Uint8Array;
@@ -43,7 +44,7 @@ export type JobReply = { readonly result: JobResults[keyof JobResults] } | { rea
 export async function runJob(job: DocumentJob, bytes: Buffer): Promise<JobResults[keyof JobResults]> {
   switch (job.kind) {
     case 'monitoring':
-      return decodeMonitoringBytes(bytes);
+      return packMonitoring(decodeMonitoringBytes(bytes));
     case 'crConfig':
       return decodeCrConfig(bytes);
     case 'crConfigServices':

@@ -197,6 +197,7 @@ export class FeedRun {
           this.#monitoring.decode(
             document,
             kept && { document: kept.monitoringDocument, value: kept.snapshot.monitoring },
+            kept?.snapshot.monitoring,
           ),
         signal,
       );
@@ -207,6 +208,7 @@ export class FeedRun {
         this.#crConfig.decode(
           document,
           kept && { document: kept.snapshot.crConfig.document, value: kept.snapshot.crConfig },
+          monitoring.value,
         ),
       signal,
     );

@@ -39,6 +39,23 @@ async function started(t: TestContext, changes: Partial<TrafficOpsFeedOptions> =
   return { ...harness, trials, serve };
 }
 
+test('a new snapshot shares its unchanged caches with the one in force, and needs no trial for a status', async (t) => {
+  const { snapshots, trials, serve } = await started(t);
+  serve(switchOff);
+  await until(() => isOff(snapshots.at(-1)));
+  const caches = snapshots.flatMap(({ monitoring }) => [...monitoring.caches.values()]);
+  assert.deepEqual([new Set(caches).size, trials.count], [9, 0]);
+});
+
+test('new HTTPS ports are tried, although the monitoring config stays the same', async (t) => {
+  const { trafficOps, feed } = await started(t);
+  const contentServers = Object.fromEntries(
+    Array.from({ length: 8 }, (_, index) => [`edge-${index + 1}`, { status: 'REPORTED', httpsPort: 8443 }]),
+  );
+  trafficOps.snapshot = JSON.stringify({ ...JSON.parse(crConfigText(2)), contentServers });
+  await until(() => feed.status.heldBackCaches === FAILURE.lost);
+});
+
 test('a snapshot that fails its trial is held back, also while the next has no result, and applies when it passes', async (t) => {
   const { feed, trafficOps, snapshots, trials, serve } = await started(t);
   serve(typo);

@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import { cacheName, deliveryServiceId } from '../../ids.ts';
 import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { monitoringWithCaches } from '../../traffic-ops/testing/fixtures.ts';
+import { finish, STEP_ITEMS } from '../../work.ts';
 import { decodeMonitoring } from '../decode-monitoring.ts';
+import { packMonitoring, unpackMonitoring } from './cache-batches.ts';
 import { DecodeOnce } from './decode-once.ts';
 import {
   loadCrConfig,
@@ -28,6 +30,20 @@ for (const [where, padding] of [
     assert.equal(new Set([...config.caches.values()].map((cache) => cache.deliveryServices)).size, 1);
   });
 
+  test(`a new monitoring config that is decoded ${where} has new objects only for changed caches`, async () => {
+    const document = documentOf(monitoringWithCaches(600));
+    const before = await loadMonitoring(document);
+    const changed = await withStatuses(document, new Map([[edge1, 'ADMIN_DOWN']]));
+    const after = await loadMonitoring(changed, before);
+    assert.deepEqual(after, await loadMonitoring(changed));
+    const renewed = [...after.caches.values()].filter((cache) => cache !== before.caches.get(cache.name));
+    assert.deepEqual(
+      renewed.map(({ name }) => name),
+      [edge1],
+    );
+    assert.equal(renewed[0]?.deliveryServices, before.caches.get(edge1)?.deliveryServices);
+  });
+
   test(`a CDN snapshot is decoded ${where}, and keeps its bytes`, async () => {
     const contentServers = { 'edge-1': { status: 'ONLINE', deliveryServices: { demo: [] } } };
     const document = documentOf({ stats: { date: 5 }, contentServers });
@@ -47,6 +63,13 @@ for (const [where, padding] of [
     await assert.rejects(loadMonitoring(documentOf({})), { message: /^MonitorConfig.TrafficServer empty/ });
   });
 }
+
+test('caches from another thread are read in steps, and keep their order', () => {
+  const config = decodeMonitoring(monitoringWithCaches(4 * STEP_ITEMS + 1));
+  assert.equal([...unpackMonitoring(packMonitoring(config), undefined)].length, 5);
+  const { caches } = finish(unpackMonitoring(packMonitoring(config), undefined));
+  assert.deepEqual([...caches], [...config.caches]);
+});
 
 test('a failed thread is reported, and the document gets another attempt', async (t) => {
   const damaged = new GzippedDocument(Buffer.alloc(MAX_INLINE_BYTES + 1), Buffer.from('not gzip'));

@@ -4,12 +4,14 @@ import { Worker } from 'node:worker_threads';
 import type { CacheName } from '../../ids.ts';
 import { messageOf } from '../../log.ts';
 import { moduleFile } from '../../program-info.ts';
+import { Slicer } from '../../slicer.ts';
 import { StringInterner } from '../../strings.ts';
 import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
+import { STEP_ITEMS, type Work } from '../../work.ts';
 import type { Translation, TranslationOptions } from '../cdn-file/translate.ts';
 import type { CrConfigServices } from '../cr-config-services.ts';
-import { withSharedStrings } from '../decode-servers.ts';
 import type { CrConfig, MonitoringConfig } from '../monitoring.ts';
+import { unpackMonitoring } from './cache-batches.ts';
 import {
   type DocumentJob,
   type JobReply,
@@ -26,20 +28,49 @@ export class WorkerError extends Error {
   override readonly name = 'WorkerError';
 }
 
-/** @throws Error naming the place and the value, or the rule that is broken */
-export async function loadMonitoring(document: GzippedDocument): Promise<MonitoringConfig> {
-  const config = await run({ kind: 'monitoring' }, document);
-  // A result from another thread has a separate copy of every string.
-  const shared = new StringInterner();
-  const caches = Array.from(config.caches.values(), (cache) => withSharedStrings(cache, shared));
-  return { ...config, caches: new Map(caches.map((cache) => [cache.name, cache])) };
+/** Does what remains for the main thread when a snapshot arrives. */
+export const snapshotSlicer = new Slicer();
+
+/**
+ * @param previous its caches stay the same objects if they have not changed
+ * @throws Error naming the place and the value, or the rule that is broken
+ */
+export async function loadMonitoring(
+  document: GzippedDocument,
+  previous?: MonitoringConfig,
+): Promise<MonitoringConfig> {
+  return snapshotSlicer.run(unpackMonitoring(await run({ kind: 'monitoring' }, document), previous));
 }
 
-/** @throws Error if it is not a JSON object, or a field of `stats` has the wrong type */
-export const loadCrConfig = async (document: GzippedDocument): Promise<CrConfig> => ({
-  document,
-  ...(await run({ kind: 'crConfig' }, document)),
-});
+/**
+ * @param monitoring the result shares the names of caches with it
+ * @throws Error if it is not a JSON object, or a field of `stats` has the wrong type
+ */
+export async function loadCrConfig(
+  document: GzippedDocument,
+  monitoring?: MonitoringConfig,
+): Promise<CrConfig> {
+  const decoded = await run({ kind: 'crConfig' }, document);
+  return {
+    document,
+    ...decoded,
+    caches: await snapshotSlicer.run(withSharedNames(decoded.caches, monitoring)),
+  };
+}
+
+/** A result from another thread has a separate copy of every string. */
+function* withSharedNames(
+  statuses: CrConfig['caches'],
+  monitoring: MonitoringConfig | undefined,
+): Work<CrConfig['caches']> {
+  const shared = new StringInterner();
+  const result = new Map<CacheName, string>();
+  for (const [name, status] of statuses) {
+    result.set(monitoring?.caches.get(name)?.name ?? name, shared.text(status));
+    if (result.size % STEP_ITEMS === 0) yield;
+  }
+  return result;
+}
 
 export const loadCrConfigServices = ({ document }: CrConfig): Promise<CrConfigServices> =>
   run({ kind: 'crConfigServices' }, document);

@@ -6,6 +6,7 @@ import type { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { newNames } from '../cache-identity.ts';
 import { crConfigProblem, dateMsOf } from '../cr-config.ts';
 import { changesCaches, type Documents, type PollChanges, pollChanges } from '../guards/poll-changes.ts';
+import { prepareChecks } from '../guards/prepare-checks.ts';
 import {
   changedStatuses,
   type GuardConditions,
@@ -23,7 +24,7 @@ import { configuredCdnOf, type TrafficOpsFeedOptions } from './feed-options.ts';
 import type { FeedReport } from './feed-report.ts';
 import { SnapshotRejected } from './feed-setbacks.ts';
 import { type Accepted, type FeedState, isSameSnapshot, OWN_COPY } from './feed-state.ts';
-import { loadMonitoring, withProfilesOf, withStatuses } from './load-documents.ts';
+import { loadMonitoring, snapshotSlicer, withProfilesOf, withStatuses } from './load-documents.ts';
 import { readSeed, seedWrittenMs } from './snapshot-seed.ts';
 import { beatsAccepted, isSameCdn, readStoredSnapshots } from './stored-snapshots.ts';
 
@@ -71,6 +72,10 @@ export class SnapshotIntake {
     state.remoteAddress = remoteAddress;
     const fresh = { crConfig, monitoring: monitoring.value };
     await this.#preferRecentBackups(cdn, fresh);
+    const hasTrials = this.#options.trial !== undefined;
+    await snapshotSlicer.run(
+      prepareChecks(state.accepted?.snapshot, fresh, this.#pollingProtocol, hasTrials),
+    );
     // A file may go back to an earlier date, and must not get past the guard by naming another CDN.
     const isFile = source === 'file';
     const refusal = crConfigProblem(
@@ -123,7 +128,7 @@ export class SnapshotIntake {
     const renamed = newNames(caches, fresh.monitoring.caches);
     const profiles = new Map([...caches].map(([name, { profile }]) => [renamed.get(name) ?? name, profile]));
     const document = await withProfilesOf(monitoring.document, monitoringDocument, profiles);
-    const mixed = { cdn, source, crConfig, monitoring: await loadMonitoring(document) };
+    const mixed = { cdn, source, crConfig, monitoring: await loadMonitoring(document, fresh.monitoring) };
     if (!isRisky(mixed) || (await this.#needsNewSettings(mixed, fresh))) return undefined;
     await this.#accept(mixed, document);
     return mixed;
@@ -218,7 +223,8 @@ export class SnapshotIntake {
     const hasNewDate = snapshot.heldBack?.date !== (fresh.crConfig.stats.date ?? 0);
     if (statuses.size > 0 || (hasNewDate && this.#options.needsHeldBackDates)) {
       if (statuses.size > 0) monitoringDocument = await withStatuses(monitoringDocument, statuses);
-      snapshot = whileHeldBack({ ...snapshot, monitoring: await loadMonitoring(monitoringDocument) }, fresh);
+      const monitoring = await loadMonitoring(monitoringDocument, snapshot.monitoring);
+      snapshot = whileHeldBack({ ...snapshot, monitoring }, fresh);
       this.#state.accepted = { ...accepted, snapshot, monitoringDocument };
       if (statuses.size > 0) this.#report.statusesChanged(snapshot.cdn, statuses);
       await this.#deliver(this.#state.accepted);

@@ -1,7 +1,5 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { promisify } from 'node:util';
-import { gunzip } from 'node:zlib';
 import { nullIfMissing } from '../../files.ts';
 import { messageOf } from '../../log.ts';
 import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
@@ -10,7 +8,6 @@ import { type DatedBackup, loadBackup } from './backup-files.ts';
 /** The snapshot that the operator keeps for monitors. Each document is a gzip file, whole or in pieces. */
 export const SEED_FILES = { monitoring: 'tmconfig.json.gz', crConfig: 'crconfig.json.gz' } as const;
 
-const gunzipAsync = promisify(gunzip);
 /** The operator checks the size of what it stores; this limit only guards against a damaged file. */
 const MAX_DOCUMENT_BYTES = 512 * 1024 * 1024;
 
@@ -48,14 +45,17 @@ export async function readSeed(directory: string): Promise<DatedBackup | null> {
   return { ...seed, inForceMs };
 }
 
-/** Returns null if the document is missing. Pieces from two different snapshots fail the gzip checksum. */
+/** @throws Error if the pieces are damaged. Pieces from two different snapshots fail the gzip checksum. */
+export const joinPieces = (pieces: readonly Buffer[]): Promise<GzippedDocument> =>
+  GzippedDocument.fromGzip(Buffer.concat(pieces), MAX_DOCUMENT_BYTES);
+
+/** Returns null if the document is missing. */
 async function readDocument(directory: string, document: string): Promise<GzippedDocument | null> {
   try {
     const names = pieceNames((await readdir(directory).catch(nullIfMissing)) ?? [], document);
     if (names.length === 0) return null;
     const pieces = await Promise.all(names.map((name) => readFile(path.join(directory, name))));
-    const gzipped = Buffer.concat(pieces);
-    return new GzippedDocument(await gunzipAsync(gzipped, { maxOutputLength: MAX_DOCUMENT_BYTES }), gzipped);
+    return await joinPieces(pieces);
   } catch (error) {
     throw new Error(`snapshot seed ${path.join(directory, document)} not read: ${messageOf(error)}`, {
       cause: error,

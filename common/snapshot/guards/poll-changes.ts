@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { CacheName } from '../../ids.ts';
 import { getOrCreate } from '../../maps.ts';
+import { finish, STEP_ITEMS, type Work } from '../../work.ts';
 import { hasSameCaches, newNames } from '../cache-identity.ts';
 import { withHttpsPorts } from '../cr-config.ts';
 import { type CacheServer, type Profile, parseServerStatus, type Snapshot } from '../monitoring.ts';
@@ -59,15 +60,31 @@ const SERVER_READERS = Object.values(SERVER_SETTINGS);
 /** Thousands of caches share a profile. */
 const profileValues = new WeakMap<Profile, readonly Setting[]>();
 
+const profileSettingsOf = (profile: Profile): readonly Setting[] =>
+  getOrCreate(profileValues, profile, () => Object.values(PROFILE_SETTINGS).map((read) => read(profile)));
+
 /** Returns the values in the order of `SETTING_NAMES`, or none if the cache or its profile is missing. */
 function settingsOf(cache: CacheName, documents: Documents): readonly Setting[] {
   const server = documents.monitoring.caches.get(cache);
   const profile = server && documents.monitoring.profiles.get(server.profile);
   if (server === undefined || profile === undefined) return [];
-  const shared = getOrCreate(profileValues, profile, () =>
-    Object.values(PROFILE_SETTINGS).map((read) => read(profile)),
+  return profileSettingsOf(profile).concat(SERVER_READERS.map((read) => read(server, documents)));
+}
+
+/** A fast path for the usual case: an unchanged cache is the same object in both snapshots. */
+function keepsSettings(
+  server: CacheServer,
+  inForce: Documents,
+  { monitoring, crConfig }: Documents,
+): boolean {
+  const { name, profile } = server;
+  const [old, now] = [inForce.monitoring.profiles.get(profile), monitoring.profiles.get(profile)];
+  if (monitoring.caches.get(name) !== server || old === undefined || now === undefined) return false;
+  const settings = profileSettingsOf(now);
+  return (
+    inForce.crConfig.httpsPorts?.get(name) === crConfig.httpsPorts?.get(name) &&
+    profileSettingsOf(old).every((setting, index) => setting === settings[index])
   );
-  return shared.concat(SERVER_READERS.map((read) => read(server, documents)));
 }
 
 /** Returns the names of a cache's settings that differ between two snapshots. */
@@ -99,6 +116,7 @@ export function pollChanges(inForce: Documents, fresh: Documents): PollChanges |
     const isPolled = status === 'REPORTED' || (status === 'ADMIN_DOWN' && !wasOff);
     if (!isPolled || !fresh.monitoring.caches.has(name)) continue;
     polled++;
+    if (keepsSettings(server, inForce, fresh)) continue;
     if (changedSettings(name, inForce, fresh, server.name).length > 0) caches.set(name, server.name);
   }
   return stopsPolls(caches.size, polled) ? { inForce, fresh, caches, polled } : null;
@@ -114,12 +132,16 @@ const hashes = new WeakMap<
 >();
 
 /** Identifies how a snapshot's caches are polled. It does not depend on their statuses or their order. */
-export function pollSettingsHash(documents: Documents): string {
+export const pollSettingsHash = (documents: Documents): string => finish(hashPollSettings(documents));
+
+/** Computes `pollSettingsHash` in steps. Both keep the result. */
+export function* hashPollSettings(documents: Documents): Work<string> {
   const { monitoring, crConfig } = documents;
   const known = hashes.get(monitoring);
   if (known?.crConfig === crConfig) return known.hash;
   const digest = createHash('sha256');
-  for (const cache of [...monitoring.caches.keys()].sort()) {
+  for (const [index, cache] of [...monitoring.caches.keys()].sort().entries()) {
+    if (index % STEP_ITEMS === 0) yield;
     const settings = settingsOf(cache, documents).filter((setting) => setting !== undefined);
     digest.update(`${cache}\0${settings.join('\0')}\n`);
   }

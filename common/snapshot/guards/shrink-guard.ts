@@ -1,5 +1,6 @@
 import type { CacheName } from '../../ids.ts';
 import { someNames } from '../../message-text.ts';
+import { finish, STEP_ITEMS, type Work } from '../../work.ts';
 import { newNames } from '../cache-identity.ts';
 import { pollingProblem } from '../cache-probes.ts';
 import {
@@ -135,7 +136,8 @@ export class ShrinkGuard {
   }
 }
 
-const isSame = (one: GuardedSnapshot, other: GuardedSnapshot): boolean =>
+/** Unchanged documents keep their identity, so `===` is enough. */
+export const isSame = (one: GuardedSnapshot, other: GuardedSnapshot): boolean =>
   one.crConfig === other.crConfig && one.monitoring === other.monitoring;
 
 interface Losses {
@@ -172,7 +174,10 @@ export const stopsPolls = (failing: number, polled: number): boolean =>
  * has the earlier status.
  */
 function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: PollingProtocol): Losses {
-  const [before, after] = [pollingProblems(inForce, protocol), pollingProblems(fresh, protocol)];
+  const [before, after] = [
+    finish(findPollingProblems(inForce, protocol)),
+    finish(findPollingProblems(fresh, protocol)),
+  ];
   let total = 0;
   let polled = 0;
   const missing: CacheName[] = [];
@@ -202,16 +207,18 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
 const knownProblems = new WeakMap<object, Partial<Record<PollingProtocol, ReadonlyMap<CacheName, string>>>>();
 
 /** Returns the caches that cannot be polled, each with the reason. */
-function pollingProblems(
+export function* findPollingProblems(
   { monitoring }: GuardedSnapshot,
   protocol: PollingProtocol,
-): ReadonlyMap<CacheName, string> {
+): Work<ReadonlyMap<CacheName, string>> {
   const known = knownProblems.get(monitoring)?.[protocol];
   if (known !== undefined) return known;
   const problems = new Map<CacheName, string>();
+  let count = 0;
   for (const server of monitoring.caches.values()) {
     const problem = pollingProblem(server, monitoring.profiles.get(server.profile), protocol);
     if (problem !== null) problems.set(server.name, problem);
+    if (++count % STEP_ITEMS === 0) yield;
   }
   knownProblems.set(monitoring, { [protocol]: problems });
   return problems;
