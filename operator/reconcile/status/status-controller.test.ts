@@ -76,6 +76,49 @@ test('a failover shows in the status of both groups, and in an event', async (t)
   assert.match(events.join('\n'), /^Available is False/m);
 });
 
+/** The monitor of group `a` keeps renewing its Lease, but lacks the newest revision. */
+async function lagging(t: TestContext) {
+  const ground = await reporting(t);
+  const { context, pass, plan, conditionOf, events } = ground;
+  await pass(10, ['a', 'b']);
+  await ground.report('a');
+  events.length = 0;
+  const lag = async (seconds: number): Promise<void> => {
+    await pass(seconds, ['a', 'b']);
+    const { report } = context.liveness.of('tm-a-0') ?? assert.fail();
+    context.liveness.observe(
+      'tm-a-0',
+      { ...report, appliedRevision: (plan()?.revision ?? 0) - 1 },
+      context.nowMs(),
+    );
+    assert.match(`${await conditionOf('Progressing')}`, /^ApplyingRevision/);
+  };
+  const catchUp = async (): Promise<void> => {
+    await pass(1, ['a', 'b']);
+    assert.match(`${await conditionOf('Progressing')}`, /^Settled/);
+  };
+  const reasons = () => events.flatMap((note) => /^Progressing is \w+, (\w+)/.exec(note)?.[1] ?? []);
+  return { ...ground, lag, catchUp, reasons };
+}
+
+test('a revision that monitors apply within a minute causes no event', async (t) => {
+  const { lag, catchUp, events } = await lagging(t);
+  await lag(1);
+  await lag(50);
+  await catchUp();
+  assert.deepEqual(events, []);
+});
+
+test('a monitor that lacks a revision for a minute causes one event, and another when it has it', async (t) => {
+  const { lag, catchUp, reasons } = await lagging(t);
+  for (const seconds of [1, 60, 20]) await lag(seconds);
+  assert.deepEqual(reasons(), ['ApplyingRevision']);
+  await catchUp();
+  await lag(1);
+  await catchUp();
+  assert.deepEqual(reasons(), ['ApplyingRevision', 'Settled']);
+});
+
 test('a changed spec is not reported until it is planned', async (t) => {
   const { want, context, cdns, reconcile, report, writes } = await reporting(t);
   await report('a');

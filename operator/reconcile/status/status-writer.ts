@@ -6,8 +6,9 @@ import type {
 } from '../../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../../kube/kinds.ts';
 import { FIELD_MANAGER } from '../../resources/names.ts';
-import { type Condition, isGood, transitions } from '../conditions.ts';
+import type { Condition } from '../conditions.ts';
 import type { OperatorContext } from '../operator-context.ts';
+import { Announcer } from './announcer.ts';
 
 type Group = Stored<TrafficMonitorGroup>;
 
@@ -31,16 +32,19 @@ interface Written {
 /** Writes the status of groups if it has changed, and logs and records the changes of their conditions. */
 export class StatusWriter {
   readonly #context: OperatorContext;
+  readonly #announcer: Announcer;
   /** Key → the last write. It counts until the watch reports a newer version. */
   readonly #written = new Map<string, Written>();
 
   constructor(context: OperatorContext) {
     this.#context = context;
+    this.#announcer = new Announcer(context);
   }
 
   /** @param key `namespace/name` of a group that is gone */
   forget(key: string): void {
     this.#written.delete(key);
+    this.#announcer.forget(key);
   }
 
   /** Returns the newest known status of a group. */
@@ -59,7 +63,11 @@ export class StatusWriter {
     signal: AbortSignal,
   ): Promise<void> {
     const before = this.current(group);
-    if (isDeepStrictEqual(status, before)) return;
+    if (!isDeepStrictEqual(status, before)) await this.#patch(group, status, signal);
+    this.#announcer.announce(group, before.conditions ?? [], status.conditions);
+  }
+
+  async #patch(group: Group, status: TrafficMonitorGroupStatus, signal: AbortSignal): Promise<void> {
     const { name, namespace = '', resourceVersion: cachedVersion } = group.metadata;
     const resourceVersion = this.#unseenWrite(group)?.version ?? cachedVersion;
     const site = status.site === undefined ? {} : { site: { certificateExpiry: null, ...status.site } };
@@ -70,26 +78,10 @@ export class StatusWriter {
       { subresource: 'status', fieldManager: FIELD_MANAGER, signal },
     );
     this.#written.set(keyOf(group), { cachedVersion, version: metadata.resourceVersion, status });
-    for (const condition of transitions(before.conditions ?? [], status.conditions))
-      this.#announce(group, condition);
   }
 
   #unseenWrite(group: Group): Written | null {
     const written = this.#written.get(keyOf(group));
     return written?.cachedVersion === group.metadata.resourceVersion ? written : null;
-  }
-
-  #announce(group: Group, condition: Condition): void {
-    const { name, namespace = '', uid } = group.metadata;
-    const { type, status, reason, message } = condition;
-    const log = this.#context.log.about(GROUPS.kind, keyOf(group));
-    const good = isGood(condition) || type === 'Progressing';
-    const text = `${type} is ${status}, ${reason}: ${message}`;
-    if (good) log.info(text);
-    else log.warning(text);
-    this.#context.events.record(
-      { apiVersion: GROUPS.apiVersion, kind: GROUPS.kind, name, namespace, uid },
-      { type: good ? 'Normal' : 'Warning', reason, action: `Observe${type}`, note: text },
-    );
   }
 }
