@@ -9,8 +9,8 @@ import { type CachegroupName, type CacheName, groupName, monitorName } from '../
 import { NEWS_ROUTE, OBSERVATIONS_ROUTE, SNAPSHOT_STATE_ROUTE, VALUES_ROUTE } from '../monitor/api/paths.ts';
 import { type Report, readReportRequest, reportPath } from '../monitor/fleet/reports/report-format.ts';
 import { writeValues } from '../monitor/fleet/values/values-format.ts';
-import { toRuns } from '../monitor/fleet/verdicts/layout.ts';
 import { pathKey } from '../monitor/fleet/verdicts/paths.ts';
+import { toRuns } from '../monitor/fleet/verdicts/runs.ts';
 import { PROBE_INTERVAL_MS } from '../monitor/fleet/verdicts/timing.ts';
 import type { World } from '../sim/world.ts';
 

@@ -28,6 +28,8 @@ import { cause, family, stay } from './shared-schemas.ts';
 /** More would not fit into the request line that proxies allow. */
 export const MAX_OPINION_REQUESTS = 100;
 
+export const MAX_KNOWN_RUNS = 32;
+
 export const FLAGS = {
   FAILED: 1,
   UNHEALTHY: 2,
@@ -74,6 +76,11 @@ export const reportRequest = named(
       wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
       wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
       ownRevision: integer('Set by a member of the same group: `revision` in the last `own`, or 0.'),
+      // Absent up to version 0.4.0.
+      knownRuns: atMost(
+        MAX_KNOWN_RUNS,
+        list(string(), 'The `runsHash` of the summaries whose runs the asking monitor has kept.'),
+      ),
       checks: atMost(
         MAX_OPINION_REQUESTS,
         list(opinionRequest, 'The caches that this monitor should poll too, for a second opinion.'),
@@ -205,17 +212,20 @@ export const observations = object(
   },
   {
     summaries: list(
-      tuple([
-        { family },
-        {
-          observation: about(
-            observationRow,
-            'Each of the caches has had such a poll, at this time or later.',
-          ),
-        },
-        { runs },
-      ]),
-      'The healthy caches that have no row in `caches`. Only for another group with the same layout.',
+      tuple(
+        [
+          { family },
+          {
+            observation: about(
+              observationRow,
+              'Each of the caches has had such a poll, at this time or later.',
+            ),
+          },
+          { runs },
+        ],
+        [{ runsHash: string('Only with `knownRuns`, for long runs. They are empty if it is one of those.') }],
+      ),
+      'The healthy caches. A row in `caches` may be newer. Only for a monitor with the same layout.',
     ),
     layout: string('The layout of the summaries.'),
     // Absent up to version 0.3.0.

@@ -3,7 +3,7 @@ import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { ReachMatrix } from '../api/map-routes.ts';
-import { type CacheState, hasOwnVerdict, isKnown } from '../health/cache-state.ts';
+import type { CacheState } from '../health/cache-state.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
@@ -16,6 +16,7 @@ import { newExchanges } from './exchanges.ts';
 import { groupsView } from './groups-view.ts';
 import { MemberAddresses } from './links/member-addresses.ts';
 import { MemberReporter } from './member-reporter.ts';
+import { OwnCaches } from './own-caches.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
 import { overdueWarning, takeoverWarnings } from './ownership/ownership-warnings.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
@@ -59,6 +60,7 @@ export class DistributedMode implements GroupNews {
   readonly #log: Log;
   readonly #sites: Sites | null;
   readonly #older: OlderMonitors;
+  readonly #ownCaches = new OwnCaches();
   #timers: readonly NodeJS.Timeout[] = [];
   #assignment: Assignment | null = null;
 
@@ -254,14 +256,9 @@ export class DistributedMode implements GroupNews {
     return this.known.caches.isUnknown(cache);
   }
 
-  /** The caches that this monitor reports in `?raw`. A last state or a poll that measures less must not override another's. */
+  /** The caches that this monitor reports in `?raw`. */
   get ownCaches(): readonly CacheState[] {
-    const { caches } = this.known;
-    const isSure = (name: CacheName): boolean =>
-      !caches.isUnknown(name) && !caches.cannotMeasureVerdict(name);
-    return this.#parts.states.polledLocally.filter(
-      (one) => hasOwnVerdict(one) && isKnown(one) && isSure(one.monitored.name),
-    );
+    return this.#ownCaches.list(this.known.caches, this.#parts.states);
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */

@@ -15,13 +15,13 @@ interface Mode extends Pick<Verdicts, 'known'> {
 /** Writes this monitor's report for the operator. */
 export class MemberReporter {
   readonly #mode: Mode;
-  readonly #states: Pick<CacheStates, 'get' | 'polledLocally'>;
+  readonly #states: Pick<CacheStates, 'get' | 'polledLocally' | 'isLocalComplete'>;
   readonly #sites: Pick<Sites, 'status'> | null;
   readonly #progress = new PollProgress();
 
   constructor(
     mode: Mode,
-    states: Pick<CacheStates, 'get' | 'polledLocally'>,
+    states: Pick<CacheStates, 'get' | 'polledLocally' | 'isLocalComplete'>,
     sites: Pick<Sites, 'status'> | null,
   ) {
     this.#mode = mode;
@@ -35,14 +35,12 @@ export class MemberReporter {
     const document = sources.current?.document;
     if (document === undefined) return null;
     const own = ownReport();
+    const unpolled = this.#states.isLocalComplete ? [] : this.#states.polledLocally;
     return {
       cdn: document.cdn,
       group: document.group,
       appliedRevision: appliedRevision ?? 0,
-      ...this.#progress.update(
-        document,
-        appliedRevision === document.revision ? this.#states.polledLocally : null,
-      ),
+      ...this.#progress.update(document, appliedRevision === document.revision ? unpolled : null),
       unreachable: known.unreachableCachegroups(),
       ...(this.#sites && { site: this.#sites.status(Date.now()) }),
       ...own,

@@ -35,7 +35,10 @@ export interface Actors {
 
 export interface VerdictLoopOptions {
   readonly machine: StateMachine;
-  readonly states: Pick<CacheStates, 'get' | 'sorted' | 'isLocalComplete' | 'takeChanges' | 'receive'>;
+  readonly states: Pick<
+    CacheStates,
+    'get' | 'sorted' | 'isLocalComplete' | 'takeChanges' | 'receive' | 'renew'
+  >;
   readonly stalls: Pick<EventLoopStalls, 'stretch'>;
   /** It is called at the first effect, because most actors need this object first. */
   readonly findActors: () => Actors;
@@ -146,6 +149,8 @@ export class VerdictLoop implements Verdicts, PollReview {
         return combined.inBatch(() => {
           for (const [cache, verdict] of effect.verdicts) if (states.receive(cache, verdict)) notifyPeers();
         }, Date.now());
+      case 'renew':
+        return states.renew(effect.times, effect);
       case 'poll-soon':
         return polling.pollSoon(effect.cache, effect.family);
       case 'send-probe': {

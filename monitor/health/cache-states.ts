@@ -1,5 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import type { Ownership, PollEffect, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
+import type { Ownership, PollEffect, PollingRules, ReceivedVerdict, SharedTimes } from './cache-inputs.ts';
 import {
   type CacheState,
   hasOwnVerdict,
@@ -50,6 +50,8 @@ export class CacheStates {
   #revision = 0;
   #verdictRevision = 0;
   #pollersRevision = 0;
+  #changeRevision = 0;
+  #lastPollMs = 0;
   readonly #changed = new Set<CacheState>();
   #lastReceived: Extract<VerdictSource, { kind: 'received' }> | null = null;
   readonly #onEvent: (event: AvailabilityEvent) => void;
@@ -84,6 +86,7 @@ export class CacheStates {
     const cache = this.#states.get(poll.cache);
     if (cache?.acceptsPolls !== true) return false;
     this.#polls++;
+    this.#lastPollMs = poll.endMs;
     return this.#change(cache, poll.endMs, () => cache.record(poll, this.#rules));
   }
 
@@ -94,6 +97,15 @@ export class CacheStates {
     return this.#change(cache, received.receivedMs, () =>
       cache.receive(received, this.#receivedSource(received), this.#rules),
     );
+  }
+
+  /** Sets the times of all caches that have received their verdicts with this object. */
+  renew(
+    times: SharedTimes,
+    { receivedMs, lastPollMs }: Pick<SharedTimes, 'receivedMs' | 'lastPollMs'>,
+  ): void {
+    Object.assign(times, { receivedMs, lastPollMs });
+    this.#revision++;
   }
 
   /**
@@ -232,6 +244,16 @@ export class CacheStates {
     return this.#pollersRevision;
   }
 
+  /** Increases when the config, phase, verdicts or hold of any cache may have changed. */
+  get changeRevision(): number {
+    return this.#changeRevision;
+  }
+
+  /** The end of the latest poll, in ms since the epoch, or 0 if there was none. */
+  get lastPollMs(): number {
+    return this.#lastPollMs;
+  }
+
   /** The number of polls recorded so far. */
   get polls(): number {
     return this.#polls;
@@ -272,8 +294,9 @@ export class CacheStates {
     this.#revision++;
     this.#verdictRevision++;
     this.#pollersRevision++;
+    this.#changeRevision++;
     this.#changed.clear();
-    for (const cache of this.#sorted) this.#changed.add(cache);
+    for (const cache of this.#sorted) this.#markChanged(cache);
   }
 
   #change(cache: CacheState, timeMs: number, apply: () => PollEffect): boolean {
@@ -283,24 +306,29 @@ export class CacheStates {
     this.#revision++;
     if (cache.verdict !== verdict || cache.decided !== decided) {
       this.#verdictRevision++;
-      this.#changed.add(cache);
+      this.#markChanged(cache);
       this.#onVerdict(cache, timeMs);
     }
-    if (cache.hold !== hold) this.#changed.add(cache);
+    if (cache.hold !== hold) this.#markChanged(cache);
     this.#countProgress(cache, { phase, verdict });
     return hasChanged;
   }
 
+  #markChanged(cache: CacheState): void {
+    this.#changed.add(cache);
+    this.#changeRevision++;
+  }
+
   #changeHold(cache: CacheState, change: () => void): void {
     change();
-    this.#changed.add(cache);
+    this.#markChanged(cache);
   }
 
   /** Polls and reports only ever make a cache known, or end its need for polls. */
   #countProgress(cache: CacheState, before: Pick<CacheState, 'phase' | 'verdict'>): void {
     const isNewlyKnown = isKnown(cache) !== isKnown(before);
     if (cache.phase === before.phase && !isNewlyKnown) return;
-    this.#changed.add(cache);
+    this.#markChanged(cache);
     if (isNewlyKnown) this.#unknownCount--;
     if (needsMorePolls(cache) !== needsMorePolls(before)) this.#unpolledCount--;
     this.#onProgress();

@@ -6,7 +6,7 @@ import { assertDown, change, forbidDown, keepsDown, kill, started } from '../sce
 import { type CdnOptions, FIRST_SNAPSHOT, SimulatedCdn } from '../simulated-cdn.ts';
 import type { SimulatedMonitor } from '../simulated-monitor.ts';
 
-/** News keeps a cache out of a block for a while. */
+/** News keeps a cache awake for a while. */
 const CALM_MS = 60_000;
 
 /** Group `a` has two caches, and `b` has two cachegroups of this size. */
@@ -20,8 +20,8 @@ async function calmCdn(size: number, options: Partial<CdnOptions> = {}, members 
   return { cdn, first: cdn.monitors[0] ?? assert.fail() };
 }
 
-const recordsOf = (monitor: SimulatedMonitor): readonly string[] =>
-  monitor.read(({ known }) => known.caches.layout.records.map(({ name }) => name));
+const awakeOf = (monitor: SimulatedMonitor): readonly string[] =>
+  monitor.read(({ known }) => Array.from(known.caches.awake, ({ name }) => name));
 
 async function documentOf(cdn: SimulatedCdn, monitor: SimulatedMonitor, route: string) {
   const [answer] = await askAll(cdn, [monitor], route);
@@ -36,23 +36,21 @@ async function requestsOf(cdn: SimulatedCdn, route: string): Promise<number> {
 }
 
 describe('a healthy cachegroup of another group', () => {
-  const ONE_EACH = ['a1-0', 'a1-1', 'b1-0', 'b2-0'];
-
   for (const [name, options] of Object.entries<Partial<CdnOptions>>({
     'by default': {},
     'over both IP families': { families: ['ipv4', 'ipv6'] },
     'with protections': { protection: { fall: 2, minPercent: 50, maxErrorPercent: 10 } },
     'in another site': { groupsPerSite: 1 },
   }))
-    it(`is one record ${name}, except while one of its caches is down`, async () => {
+    it(`rests ${name}, except for a cache that is down`, async () => {
       const { cdn, first } = await calmCdn(6, options);
-      assert.deepEqual(recordsOf(first), ONE_EACH);
+      assert.deepEqual(awakeOf(first), []);
       change(cdn, 'b1-3', { state: 'frozen' });
       await keepsDown(await cdn.run(15_000), ['b1-3'], 30_000);
-      assert.ok(recordsOf(first).includes('b1-3') && !recordsOf(first).includes('b2-1'));
+      assert.deepEqual(awakeOf(first), ['b1-3']);
       change(cdn, 'b1-3', { state: 'healthy' });
       await keepsDown(await cdn.run(15_000), [], CALM_MS);
-      assert.deepEqual(recordsOf(first), ONE_EACH);
+      assert.deepEqual(awakeOf(first), []);
     });
 
   it('takes as many updates with 40 caches as with 4', async (t) => {

@@ -61,7 +61,7 @@ export interface Progress {
 export class PollProgress {
   #polledRevision = 0;
 
-  /** @param states the states of all caches, or null if this assignment is not applied yet */
+  /** @param states the caches that may need more polls, or null if this assignment is not applied yet */
   update(document: AssignmentDocument, states: readonly CacheState[] | null): Progress {
     const own = new Set(document.groups.find(({ name }) => name === document.group)?.cachegroups);
     if (states === null) return { polledRevision: this.#polledRevision, unpolled: [...own] };

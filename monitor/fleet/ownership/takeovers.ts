@@ -91,12 +91,14 @@ export class Takeovers {
     const notable = Map.groupBy(caches.notable, ({ cachegroup }) => cachegroup);
     const mayBeAbsent = this.silent.size > 0 || sites != null;
     for (const cachegroup of caches.byCachegroup.keys()) {
-      if (!mayBeAbsent && !notable.has(cachegroup)) continue;
+      // A takeover among the members of this group lasts while the wrong one polls, even if the cache rests.
+      const suspects = before.has(cachegroup) ? caches.inCachegroup(cachegroup) : notable.get(cachegroup);
+      if (!mayBeAbsent && suspects === undefined) continue;
       const owners = responsibility.ownersOf(cachegroup);
       const isOwner = ({ group, name }: Observer, cache: CacheName): boolean =>
         owners.includes(group) &&
         (group !== self.group || responsibility.isInShare(cache, monitorName(name)));
-      const neglected = neglectedAddresses(notable.get(cachegroup) ?? [], isOwner);
+      const neglected = neglectedAddresses(suspects ?? [], isOwner);
       const sinceMs = neglectedMs.get(cachegroup) ?? self.heardMs;
       if (neglected.addresses.length > 0) this.#neglectedMs.set(cachegroup, sinceMs);
       if (neglected.lacksPoller) this.#unpolledMs.set(cachegroup, self.heardMs);

@@ -23,6 +23,7 @@ import type { OlderMonitors } from '../compat/older-monitors.ts';
 import { changeListeners, type OnNews } from '../links/change-listener.ts';
 import type { Links, Member } from '../links/links.ts';
 import type { MemberAddresses } from '../links/member-addresses.ts';
+import { KnownRuns } from '../reports/known-runs.ts';
 import { MemberVerdicts } from '../reports/member-verdicts.ts';
 import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
@@ -77,6 +78,7 @@ export class GroupPeering {
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
   readonly #members = new Map<MonitorName, MemberRecord>();
   readonly #memberVerdicts = new MemberVerdicts();
+  readonly #knownRuns = new KnownRuns();
   readonly #relays = new Relays();
   /** The last request for all paths that each group, or each member of this one, has answered. */
   readonly #pathsMs = new Map<string, number>();
@@ -134,6 +136,7 @@ export class GroupPeering {
     for (const map of [this.#members, this.#pathsMs]) keepOnly<string, unknown>(map, names);
     this.#relays.keepOnly(names);
     this.#memberVerdicts.keepOnly(names);
+    this.#knownRuns.keepOnly(names);
     this.#options.links.apply(own === null ? groups : [...groups, own], own?.name);
     this.#poller.apply(options);
     const linked = this.#options.links.all.flatMap(({ group, kind }) => (kind === 'member' ? [] : group));
@@ -232,11 +235,12 @@ export class GroupPeering {
     const source = group === this.#own?.name ? name : group;
     const wantsPaths =
       isWhole && (hasNewRelay || nowMs - (this.#pathsMs.get(source) ?? NEVER) >= PROBE_INTERVAL_MS);
+    const runs = this.#knownRuns.of(name);
     const wanted = {
       isWhole,
       cursor: last?.cursor ?? 0,
       relay,
-      ...(isWhole && { wantsPaths }),
+      ...(isWhole && { wantsPaths, knownRuns: [...runs.keys()] }),
       ...(group === this.#own?.name && { ownRevision: this.#memberVerdicts.revisionOf(name) }),
     };
     const outcome = await fetch(reports.request(group, wanted, last?.cursorOf));
@@ -245,7 +249,9 @@ export class GroupPeering {
       this.#relays.record(group, relay, reached);
       if (wantsPaths) this.#pathsMs.set(source, nowMs);
       record.report = { cursor, cursorOf: from?.monitor, relay };
-    } else if (outcome.isUnknownRoute) {
+      return isWhole ? { ...outcome, report: this.#knownRuns.restore(name, outcome.report, runs) } : outcome;
+    }
+    if (outcome.isUnknownRoute) {
       // A proxy may have sent one error page, so only the test decides that a monitor is older.
       record.report = undefined;
       return last ? this.#fetchReport(group, member, isEarly) : { ...outcome, isUnknownRoute: false };

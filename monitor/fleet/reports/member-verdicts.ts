@@ -3,10 +3,12 @@
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import type { CacheStates } from '../../health/cache-states.ts';
 import { DOWN, type Verdict } from '../../health/verdict.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from '../../peers/peer-answer.ts';
 import type { KnownToOthers } from '../verdicts/knowledge.ts';
-import { type Layout, toRuns } from '../verdicts/layout.ts';
+import type { Layout } from '../verdicts/layout.ts';
+import { toRuns } from '../verdicts/runs.ts';
 import type { Report, ReportRequest } from './report-format.ts';
 import { readVerdict } from './report-reader.ts';
 import { verdictRow } from './report-writer.ts';
@@ -17,13 +19,22 @@ type Own = NonNullable<Report['own']>;
 export class OwnVerdicts {
   readonly #known: Pick<KnownToOthers, 'caches' | 'wallMs'>;
   readonly #served: () => readonly CacheState[] | null;
+  readonly #polls: Pick<CacheStates, 'lastPollMs'>;
   #revision = 0;
   #layout = '';
   #states: readonly CacheState[] = [];
   #verdicts: readonly (Verdict | null)[] = [];
 
-  /** @param served returns the caches of `?raw`, or null while that route answers 503 */
-  constructor(known: Pick<KnownToOthers, 'caches' | 'wallMs'>, served: () => readonly CacheState[] | null) {
+  /**
+   * @param served returns the caches of `?raw`, or null while that route answers 503. The same list again means
+   *   that none has changed.
+   */
+  constructor(
+    known: Pick<KnownToOthers, 'caches' | 'wallMs'>,
+    served: () => readonly CacheState[] | null,
+    polls: Pick<CacheStates, 'lastPollMs'>,
+  ) {
+    this.#polls = polls;
     this.#known = known;
     this.#served = served;
   }
@@ -35,15 +46,16 @@ export class OwnVerdicts {
     if (states === null) return null;
     const isSame = (state: CacheState, at: number): boolean =>
       state === this.#states[at] && state.verdict === this.#verdicts[at];
-    if (layout !== this.#layout || states.length !== this.#states.length || !states.every(isSame)) {
+    const hasChanged =
+      states !== this.#states && (states.length !== this.#states.length || !states.every(isSame));
+    this.#states = states;
+    if (layout !== this.#layout || hasChanged) {
       // The clock keeps a restarted monitor from repeating a revision.
       this.#revision = Math.max(this.#revision + 1, wallMs);
       this.#layout = caches.layout.hash;
-      this.#states = states;
       this.#verdicts = states.map(({ verdict }) => verdict);
     }
-    const lastPollMs =
-      Math.trunc(states.reduce((latest, one) => Math.max(latest, one.lastPollMs ?? 0), 0)) || null;
+    const lastPollMs = (states.length > 0 && Math.trunc(this.#polls.lastPollMs)) || null;
     const own = { revision: this.#revision, lastPollMs };
     return ownRevision === this.#revision ? own : { ...own, verdicts: this.#rows() };
   }

@@ -24,10 +24,10 @@ export interface ReportExchangeOptions {
   readonly key: string;
   readonly verdicts: Verdicts;
   readonly older: Pick<OlderMonitors, 'reader'>;
-  readonly states: Pick<CacheStates, 'adoptHoldsOf'>;
+  readonly states: Pick<CacheStates, 'adoptHoldsOf' | 'lastPollMs'>;
   readonly combined: Pick<CombinedStates, 'stays' | 'reviewMinimums'>;
   readonly snapshots?: OtherSnapshots;
-  /** Returns the caches of `?raw`, or null while that route answers 503. */
+  /** As in `OwnVerdicts`. */
   readonly ownCaches?: () => readonly CacheState[] | null;
   /** Returns the groups that do not respond to this monitor, or null until it has asked them. */
   readonly unreachedGroups?: () => readonly GroupName[] | null;
@@ -48,7 +48,7 @@ export class ReportExchange {
   constructor(options: ReportExchangeOptions) {
     this.#options = options;
     this.senders = new Senders(options.key);
-    this.#own = new OwnVerdicts(options.verdicts.known, options.ownCaches ?? (() => null));
+    this.#own = new OwnVerdicts(options.verdicts.known, options.ownCaches ?? (() => null), options.states);
     this.sites = new OtherSites(options.verdicts.known);
   }
 
@@ -67,7 +67,7 @@ export class ReportExchange {
   /** Starts a request for the report of a monitor of `group`. */
   request(
     group: GroupName,
-    wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay' | 'wantsPaths' | 'ownRevision'>,
+    wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay' | 'wantsPaths' | 'ownRevision' | 'knownRuns'>,
     cursorOf = '',
   ): ReportRequest {
     const { verdicts } = this.#options;

@@ -12,11 +12,12 @@ import type { Verdict } from '../../health/verdict.ts';
 import { forReport, wantsEverything } from '../compat/older-verdicts.ts';
 import type { Address, ObservedCache } from '../verdicts/address.ts';
 import type { KnownToOthers } from '../verdicts/knowledge.ts';
-import { toRuns } from '../verdicts/layout.ts';
-import { isAnswer, isRoutine, type Observation } from '../verdicts/observation.ts';
+import { isAlike, isAnswer, isRoutine, type Observation, perMille } from '../verdicts/observation.ts';
 import { hasAnswerSince } from '../verdicts/paths.ts';
 import type { Observer } from '../verdicts/roster-rows.ts';
-import { FORGET_MS, NEVER, roundMs } from '../verdicts/timing.ts';
+import { type Runs, toRuns, union } from '../verdicts/runs.ts';
+import { FORGET_MS, lateMs, NEVER } from '../verdicts/timing.ts';
+import { summaryRow } from './known-runs.ts';
 import {
   type CacheRow,
   flagsOf,
@@ -25,7 +26,6 @@ import {
   type PathRow,
   type Report,
   type ReportRequest,
-  type SummaryRow,
   type VerdictRow,
 } from './report-format.ts';
 
@@ -34,9 +34,10 @@ interface Summary {
   readonly family: Family;
   /** How many rounds of polls its monitor has begun since. */
   readonly round: number;
-  readonly verdict: number;
   oldest: Observation;
   sequence: number;
+  /** Its resting caches, and the others. */
+  resting: Runs;
   readonly indexes: number[];
 }
 
@@ -78,18 +79,17 @@ export class ReportWriter {
 
   write(): Pick<Report, 'timeMs' | 'cursor' | 'monitors' | 'verdicts' | 'caches' | 'layout' | 'summaries'> {
     const { self, caches } = this.#known;
-    const { isWhole, layout } = this.#request;
+    const { isWhole, layout, knownRuns } = this.#request;
     const isRelaying = [...this.#wanted].some((one) => one.group !== self.group && !this.#isAsking(one));
-    if (isWhole && isRelaying) for (const cache of caches.layout.records) this.#addRecord(cache);
-    else for (const cache of caches.notable) this.#addCache(cache);
+    for (const cache of isWhole && isRelaying ? caches.awake : caches.notable) this.#addCache(cache);
+    this.#addResting();
     const summaries = [...this.#summaries.values()]
       .flat()
-      .map(
-        ({ family, oldest, sequence, indexes }): SummaryRow => [
-          family,
-          this.#rowOf({ ...oldest, sequence }, 0),
-          toRuns(indexes),
-        ],
+      .map(({ family, oldest, sequence, resting, indexes }) =>
+        summaryRow(
+          [family, this.#rowOf({ ...oldest, sequence }, 0), union(resting, toRuns(indexes))],
+          knownRuns,
+        ),
       );
     return {
       timeMs: this.#known.wallMs,
@@ -110,21 +110,29 @@ export class ReportWriter {
     return group === this.#request.group && name === this.#request.monitor;
   }
 
-  /** Adds a cache, or the whole block of which it is the first. */
-  #addRecord(first: ObservedCache): void {
-    const { checks, relay, group } = this.#request;
-    const caches = first.block?.caches ?? [first];
-    const getsNoRows = this.#hasSummaries && checks.length === 0 && !relay.includes(group);
-    if (getsNoRows) this.#addCache(first, caches.length);
-    else for (const cache of caches) this.#addCache(cache);
+  /** Resting caches get rows only if the reader asks about them, or cannot read summaries. */
+  #addResting(): void {
+    const { caches, resting } = this.#known;
+    const inRows = new Set(this.#asked);
+    for (const summary of this.#request.isWhole ? resting.summaries : []) {
+      const { family, oldest } = summary;
+      const { observer } = oldest;
+      if (!this.#wanted.has(observer) || !this.#groups.has(observer.group) || this.#isAsking(observer))
+        continue;
+      const { runs } = summary.caches;
+      if (this.#hasSummaries) {
+        const written = this.#summaryFor(family, oldest, 0);
+        written.resting = union(written.resting, runs);
+      } else for (const cache of caches.layout.cachesIn(runs)) inRows.add(cache);
+    }
+    for (const cache of inRows) if (cache?.isResting) this.#addCache(cache);
   }
 
-  /** @param count the number of caches, from this one on, that its summaries apply to */
-  #addCache({ addresses }: ObservedCache, count = 1): void {
-    for (const address of addresses) this.#add(address, count);
+  #addCache({ addresses }: ObservedCache): void {
+    for (const address of addresses) this.#add(address);
   }
 
-  #add(address: Address, count: number): void {
+  #add(address: Address): void {
     const { isWhole, cursor, site } = this.#request;
     const { cache, observations, decision } = address;
     const isChanged =
@@ -142,7 +150,7 @@ export class ReportWriter {
     for (const one of isThinned ? latestOfEachGroup(observations) : observations) {
       const form = this.#formOf(one, cache, isChanged, isQuiet);
       const shown = form === null ? null : forReport(one, address);
-      if (form === 'summary') this.#summarize(address, one, count);
+      if (form === 'summary') this.#summarize(address, one);
       else if (shown !== null) sent.push(this.#rowOf(shown, form === 'last-state' ? FLAGS.LAST_STATE : 0));
     }
     const { row, by } = decision;
@@ -158,7 +166,7 @@ export class ReportWriter {
     isChanged: boolean,
     isQuiet: boolean,
   ): 'row' | 'summary' | 'last-state' | null {
-    const { isWhole, cursor, group } = this.#request;
+    const { isWhole, cursor } = this.#request;
     const { observer } = one;
     if (!this.#wanted.has(observer)) return null;
     // It may have restarted, and forgotten what it had found.
@@ -167,30 +175,28 @@ export class ReportWriter {
     const isNews =
       isChanged && (isAnswer(one) || one.changedMs >= cursor || (one.isScheduled && this.#asked.has(cache)));
     if (!isNews && !(isWhole && this.#groups.has(observer.group))) return null;
-    const fitsSummary = isQuiet && isRoutine(one) && !one.isVerdict && observer.group !== group;
+    const fitsSummary = isQuiet && isRoutine(one) && !one.isVerdict;
     return fitsSummary && this.#hasSummaries ? 'summary' : 'row';
   }
 
-  #summarize({ cache, family }: Address, one: Observation, count: number): void {
-    const summary = this.#summaryFor(cache, family, one);
-    for (let index = cache.index; index < cache.index + count; index++) summary.indexes.push(index);
-    if (one.sequence < summary.sequence) summary.sequence = one.sequence;
-    if (one.atMs < summary.oldest.atMs) summary.oldest = one;
+  #summarize({ cache, family }: Address, one: Observation): void {
+    const { addresses, timeoutMs, index } = cache;
+    // A late poll gets a summary of its own, so that it cannot make all others look old.
+    const rounds =
+      (one.observer.heardMs - one.atMs) / lateMs(this.#known.config, addresses.length, timeoutMs);
+    this.#summaryFor(family, one, Math.max(0, Math.floor(rounds))).indexes.push(index);
   }
 
-  #summaryFor({ addresses, timeoutMs }: ObservedCache, family: Family, one: Observation): Summary {
-    const lateMs = roundMs(this.#known.config, addresses.length) + timeoutMs / 4;
-    // A late poll gets a summary of its own, so that it cannot make all others look old.
-    const round = Math.max(0, Math.floor((one.observer.heardMs - one.atMs) / lateMs));
-    const verdict = this.#verdictIndexOf(one);
+  /** Returns the summary that a poll belongs to, and makes it no newer than that poll. */
+  #summaryFor(family: Family, one: Observation, round: number): Summary {
     const summaries = getOrCreate(this.#summaries, one.observer, noSummaries);
     for (const summary of summaries) {
-      const { oldest } = summary;
-      const isAlike = oldest.pollsBoth === one.pollsBoth && perMille(oldest) === perMille(one);
-      if (isAlike && summary.family === family && summary.round === round && summary.verdict === verdict)
-        return summary;
+      if (summary.family !== family || summary.round !== round || !isAlike(summary.oldest, one)) continue;
+      summary.sequence = Math.min(summary.sequence, one.sequence);
+      if (one.atMs < summary.oldest.atMs) summary.oldest = one;
+      return summary;
     }
-    const summary = { family, round, verdict, oldest: one, sequence: one.sequence, indexes: [] };
+    const summary = { family, round, oldest: one, sequence: one.sequence, resting: [], indexes: [] };
     summaries.push(summary);
     return summary;
   }
@@ -280,9 +286,6 @@ export class ReportWriter {
 const noSummaries = (): Summary[] => [];
 
 const hasNoBadNews = ({ result, sinceMs }: Observation): boolean => result === 'healthy' && sinceMs === null;
-
-const perMille = ({ errorShare }: Observation): number | undefined =>
-  errorShare === undefined ? undefined : Math.round(1000 * errorShare);
 
 const latestOfEachGroup = (all: readonly Observation[]): readonly Observation[] =>
   all.filter(

@@ -1,17 +1,9 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { levelOver } from '../../health/overload.ts';
-import {
-  cannotMeasure,
-  differs,
-  isAnswer,
-  isNewer,
-  isRoutine,
-  type Observation,
-  type PlainObservation,
-} from './observation.ts';
+import { NO_STATE, NONE, noEvidence, noNews } from './address-records.ts';
+import { cannotMeasure, differs, isAnswer, isNewer, isRoutine, type Observation } from './observation.ts';
 import { isFailingOn, pathKey } from './paths.ts';
 import type { Observer } from './roster-rows.ts';
 import type { Decision } from './rule.ts';
@@ -34,39 +26,15 @@ export interface ObservedCache extends CachePolling {
   readonly addresses: readonly Address[];
   /** Its number in the `Layout`. */
   index: number;
-  /** Set while it shares one record with its neighbours. */
-  block: Block | null;
+  /** Only `RestingCaches` sets it. Nothing may change the addresses of a resting cache. */
+  isResting: boolean;
 }
 
-/**
- * Neighbours in the `Layout` that belong to one cachegroup, and of which only the same summaries are known. The first
- * stands for all. Any other news ends the block, so the rule never has to know of it.
- */
-export interface Block {
-  readonly caches: readonly ObservedCache[];
-  readonly first: ObservedCache;
-  /** Returns true if a routine poll only repeats one that all its caches have. */
-  isRenewedBy(family: Family, next: PlainObservation): boolean;
-  /** Adds the verdict to `verdicts`: only for the first cache if just its times have changed. */
-  publish(verdict: ReceivedVerdict, verdicts: Map<CacheName, ReceivedVerdict>): void;
-  /** Gives each cache its own record again. */
-  end(): void;
-}
+const AT_REST = noNews();
 
-const NONE: readonly Observation[] = [];
+const NO_GROUPS: readonly GroupName[] = [];
 
-const NO_STATE: Decision = { row: 'no-state', by: null };
-
-/** The part of an address that every poll renews. The caches of a `Block` share it. */
-interface Evidence {
-  observations: readonly Observation[];
-  answeredMs: number;
-  /** The last answer that had all measurements. */
-  measuredMs: number;
-  decision: Decision;
-  last: Observation | null;
-  reviewMs: number;
-}
+type Swap = (one: Observation) => Observation;
 
 /**
  * All that is known about one address and port of a cache, in one cachegroup. If any of the three changes, a new object
@@ -74,54 +42,66 @@ interface Evidence {
  */
 export type Address = Readonly<TrackedAddress>;
 
-export const newAddress = (cache: ObservedCache, family: Family, nowMs: number): Address =>
-  new TrackedAddress(cache, family, nowMs);
+export const newAddress = (
+  cache: ObservedCache,
+  family: Family,
+  nowMs: number,
+  path = pathKey(family, cache.cachegroup),
+): Address => new TrackedAddress(cache, family, nowMs, path);
 
 class TrackedAddress {
   cache: ObservedCache;
   readonly family: Family;
   /** The key of its cachegroup in `Observer.paths`. */
   readonly path: string;
-
-  /** The start and the end of the wait for other monitors' polls, after a failure or a dispute. A dead cache stays in doubt. */
-  doubtMs: number | null = null;
-  deadlineMs = NEVER;
-  /** True while its pollers fail or are silent, and the time since which that is so. */
-  needsDeputies = false;
-  deputiesSinceMs = NEVER;
   /** The time since which a first report under its current status is expected, or null once one has arrived. */
   expectedMs: number | null;
-
   /** This monitor's own latest observation, which may have expired. */
   own: Observation | null = null;
-  /** The time of the latest second opinion by any monitor, or the last time at which probes replaced them. */
-  opinionMs = NEVER;
-  /** The time of the last change in `observations`. */
-  changedMs = NEVER;
-  /** The same without a monitor's first routine poll, whose exact time does not matter. */
-  eventMs = NEVER;
-
-  /** The failures of pollers that have failed before and after another monitor's answer. Normally empty. */
-  lostPaths: readonly Observation[] = NONE;
-
-  #answeredGroups: readonly GroupName[] = [];
-  /** The first answer to another monitor during each poller's failures. */
-  #refutedMs: Map<Observer, number> | null = null;
+  #answeredGroups = NO_GROUPS;
   #endedMs: number | null = null;
-  #evidence: Evidence = {
-    observations: NONE,
-    answeredMs: NEVER,
-    measuredMs: NEVER,
-    decision: NO_STATE,
-    last: null,
-    reviewMs: NEVER,
-  };
+  #evidence = noEvidence();
+  #news = noNews();
 
-  constructor(cache: ObservedCache, family: Family, nowMs: number) {
+  constructor(cache: ObservedCache, family: Family, nowMs: number, path: string) {
     this.cache = cache;
     this.family = family;
     this.expectedMs = nowMs;
-    this.path = pathKey(family, cache.cachegroup);
+    this.path = path;
+  }
+
+  /** The start and the end of the wait for other monitors' polls, after a failure or a dispute. A dead cache stays in doubt. */
+  get doubtMs(): number | null {
+    return this.#news.doubtMs;
+  }
+  get deadlineMs(): number {
+    return this.#news.deadlineMs;
+  }
+
+  /** True while its pollers fail or are silent, and the time since which that is so. */
+  get needsDeputies(): boolean {
+    return this.#news.needsDeputies;
+  }
+  get deputiesSinceMs(): number {
+    return this.#news.deputiesSinceMs;
+  }
+
+  /** The time of the latest second opinion by any monitor, or the last time at which probes replaced them. */
+  get opinionMs(): number {
+    return this.#news.opinionMs;
+  }
+
+  /** The time of the last change in `observations`, and the same without a monitor's first routine poll. */
+  get changedMs(): number {
+    return this.#news.changedMs;
+  }
+  get eventMs(): number {
+    return this.#news.eventMs;
+  }
+
+  /** The failures of pollers that have failed before and after another monitor's answer. Normally empty. */
+  get lostPaths(): readonly Observation[] {
+    return this.#news.lostPaths;
   }
 
   get observations(): readonly Observation[] {
@@ -147,19 +127,43 @@ class TrackedAddress {
     return this.#evidence.reviewMs;
   }
 
-  /** Returns true if the same summaries are all that is known of both addresses. */
-  hasSameEvidence(other: Address): boolean {
-    const [mine, theirs] = [this.observations, other.observations];
-    return mine.length === theirs.length && mine.every((one) => theirs.includes(one));
+  /** Drops the news, and replaces each summary by the object that its renewals change. */
+  rest(live: Swap): void {
+    this.#news = AT_REST;
+    this.#swap(live);
   }
 
-  /** From now on, each observation and each review of `first` also applies to this address. */
-  shareEvidence(first: Address): void {
-    this.#evidence = (first as TrackedAddress).#evidence;
+  /** Shares the records of another resting address, if they have the same summaries. */
+  share(other: Address | undefined): void {
+    const [mine, theirs] = [this.observations, other?.observations];
+    if (mine.length !== theirs?.length || !mine.every((one) => theirs.includes(one))) return;
+    if (other?.decision.by !== this.decision.by || other.last !== this.last) return;
+    const [groups, evidence] = [
+      (other as TrackedAddress).#answeredGroups,
+      (other as TrackedAddress).#evidence,
+    ];
+    this.#evidence = evidence;
+    if (groups.join() === this.#answeredGroups.join()) this.#answeredGroups = groups;
   }
 
-  endSharing(): void {
-    this.#evidence = { ...this.#evidence };
+  /** Undoes `rest` and `share`, and catches up with the renewals since. */
+  wake(fixed: Swap): void {
+    const evidence = { ...this.#evidence };
+    for (const { atMs } of evidence.observations) {
+      evidence.answeredMs = Math.max(evidence.answeredMs, atMs);
+      evidence.measuredMs = Math.max(evidence.measuredMs, atMs);
+    }
+    this.#evidence = evidence;
+    this.#news = noNews();
+    this.#swap(fixed);
+  }
+
+  #swap(swap: Swap): void {
+    const { observations, decision, last } = this;
+    const by = decision.by && swap(decision.by);
+    this.#evidence.observations = observations.map(swap);
+    this.#evidence.decision = by === decision.by ? decision : { row: decision.row, by };
+    this.#evidence.last = last && swap(last);
   }
 
   /** Applies a new config of the cache, in which this address, its port and its cachegroup are the same. */
@@ -173,8 +177,8 @@ class TrackedAddress {
   clear(): void {
     this.#evidence.decision = NO_STATE;
     this.#evidence.last = null;
-    this.lostPaths = NONE;
-    this.needsDeputies = false;
+    this.#news.lostPaths = NONE;
+    this.#news.needsDeputies = false;
     this.markReported();
     this.endDoubt();
   }
@@ -195,7 +199,7 @@ class TrackedAddress {
 
   setDecision(decision: Decision, self: Observer, rules: VerdictRules, nowMs: number): void {
     this.#evidence.decision = decision;
-    if (this.isDownFor(self)) this.opinionMs = nowMs;
+    if (this.isDownFor(self)) this.#news.opinionMs = nowMs;
     this.#updateLostPaths(rules);
   }
 
@@ -250,22 +254,23 @@ class TrackedAddress {
   /** One failure beside one answer proves nothing: the cache may have died or returned in between. */
   #updateLostPaths(rules: VerdictRules): void {
     const { observations, answeredMs } = this;
-    const before = this.#refutedMs;
-    this.#refutedMs = null;
-    this.lostPaths = NONE;
+    const before = this.#news.refutedMs;
+    this.#news.refutedMs = null;
+    this.#news.lostPaths = NONE;
     if (this.decision.row === 'down') return;
     for (const one of observations) {
       const beganMs = (one.sinceMs ?? one.atMs) + HOP_MS;
       if (isAnswer(one) || !one.isScheduled || answeredMs <= beganMs) continue;
       const knownMs = before?.get(one.observer) ?? NEVER;
       const refutedMs = knownMs > beganMs ? knownMs : answeredMs;
-      this.#refutedMs ??= new Map();
-      this.#refutedMs.set(one.observer, refutedMs);
+      this.#news.refutedMs ??= new Map();
+      this.#news.refutedMs.set(one.observer, refutedMs);
       // An undated failure is repeated until its monitor has polled again, and has been asked again.
       const delayMs = one.isUndated
         ? roundMs(rules, this.cache.addresses.length) + rules.peerIntervalMs
         : HOP_MS;
-      if (one.atMs - this.cache.timeoutMs - delayMs > refutedMs) this.lostPaths = [...this.lostPaths, one];
+      if (one.atMs - this.cache.timeoutMs - delayMs > refutedMs)
+        this.#news.lostPaths = [...this.lostPaths, one];
     }
   }
 
@@ -279,8 +284,8 @@ class TrackedAddress {
       ({ needsDeputies, doubtMs, deadlineMs }) =>
         needsDeputies && nowMs < deadlineMs && answeredMs < (doubtMs ?? NEVER),
     );
-    this.doubtMs = running?.doubtMs ?? nowMs;
-    this.deadlineMs = running?.deadlineMs ?? nowMs + waitMs;
+    this.#news.doubtMs = running?.doubtMs ?? nowMs;
+    this.#news.deadlineMs = running?.deadlineMs ?? nowMs + waitMs;
   }
 
   /** Asks for a review at the end of a wait, which a shortage of CPU has moved from `usualMs` to `endMs`. */
@@ -292,12 +297,12 @@ class TrackedAddress {
   }
 
   moveDeadline(deadlineMs: number): void {
-    this.deadlineMs = deadlineMs;
+    this.#news.deadlineMs = deadlineMs;
   }
 
   setNeedsDeputies(pollersFail: boolean, nowMs: number): void {
-    if (!this.needsDeputies) this.deputiesSinceMs = nowMs;
-    this.needsDeputies = pollersFail;
+    if (!this.needsDeputies) this.#news.deputiesSinceMs = nowMs;
+    this.#news.needsDeputies = pollersFail;
   }
 
   /** True if other monitors have nothing to do: its pollers agree, or their first report is not due yet. */
@@ -306,8 +311,8 @@ class TrackedAddress {
   }
 
   endDoubt(): void {
-    this.doubtMs = null;
-    this.deadlineMs = NEVER;
+    this.#news.doubtMs = null;
+    this.#news.deadlineMs = NEVER;
   }
 
   /** Returns true while second opinions are awaited. An owner's undated failure takes the cache down before them. */
@@ -342,16 +347,18 @@ class TrackedAddress {
       (known === undefined
         ? next.observer.group === own || !isRoutine(next)
         : differs(next, known) || this.#hasOtherLevel(next, known));
-    next.changedMs = isChange ? nowMs : (known?.changedMs ?? NEVER);
+    // Many caches may hold the same object, and a change for one of them must stay.
+    next.changedMs = Math.max(next.changedMs, isChange ? nowMs : (known?.changedMs ?? NEVER));
     this.#evidence.observations =
-      known === undefined ? [...this.observations, next] : this.observations.with(index, next);
+      known === undefined ? this.observations.concat(next) : this.observations.with(index, next);
     if (isAnswer(next) && !next.isUndated) this.#evidence.answeredMs = Math.max(this.answeredMs, next.atMs);
     if (isAnswer(next) && !this.#answeredGroups.includes(next.observer.group))
       this.#answeredGroups = this.#answeredGroups.concat(next.observer.group);
     if (isRoutine(next)) this.#evidence.measuredMs = Math.max(this.#evidence.measuredMs, next.atMs);
-    if (!next.isScheduled) this.opinionMs = Math.max(this.opinionMs, next.atMs);
-    if (isChange) this.changedMs = nowMs;
-    if (isChange && (known !== undefined || !isRoutine(next) || this.doubtMs !== null)) this.eventMs = nowMs;
+    if (!next.isScheduled) this.#news.opinionMs = Math.max(this.opinionMs, next.atMs);
+    if (isChange) this.#news.changedMs = nowMs;
+    if (isChange && (known !== undefined || !isRoutine(next) || this.doubtMs !== null))
+      this.#news.eventMs = nowMs;
     return isChange;
   }
 

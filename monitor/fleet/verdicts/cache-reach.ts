@@ -5,7 +5,7 @@ import type { CachegroupName } from '../../../common/ids.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import { statusText } from '../../health/status-text.ts';
-import type { Address } from './address.ts';
+import type { Address, ObservedCache } from './address.ts';
 import type { KnownToOthers } from './knowledge.ts';
 import { isAnswer } from './observation.ts';
 import type { Observer } from './roster-rows.ts';
@@ -15,17 +15,18 @@ const MAX_LISTED = 100;
 
 /** One answer is enough for a cache, so that flapping caches do not delay a rollout. */
 export function cacheReach(
-  { caches, self }: Pick<KnownToOthers, 'caches' | 'self'>,
+  { caches, resting, self }: Pick<KnownToOthers, 'caches' | 'resting' | 'self'>,
   states: Pick<CacheStates, 'get'>,
 ): CacheReach {
-  const counts = { answering: 0, unanswered: 0, missed: 0 };
+  const counts = { answering: resting.ownCount, unanswered: 0, missed: 0 };
   const missedBy = new Set<Observer>();
   const [reached, missed] = [new Set<CachegroupName>(), new Set<CachegroupName>()];
   let [firstUnanswered, firstMissed]: (Address | undefined)[] = [];
-  const { records } = caches.layout;
-  const isBlind = !records.some(({ addresses }) => addresses.some((one) => one.observations.some(isAnswer)));
-  // The caches that this monitor polls are in no block, once it has a result.
-  for (const { name, state, addresses, families, cachegroup } of records) {
+  const answers = ({ addresses }: ObservedCache) => addresses.some((one) => one.observations.some(isAnswer));
+  const isBlind = resting.summaries.length === 0 && ![...caches.awake].some(answers);
+  // A resting cache that this monitor polls has answered it over each IP family.
+  const isOwnResting = ({ isResting, state }: ObservedCache): boolean => isResting && isPolledLocally(state);
+  for (const { name, state, addresses, families, cachegroup } of caches.awake) {
     if (!isPolledLocally(state) || state.phase === 'unpollable' || state.monitored.status !== 'REPORTED')
       continue;
     if (states.get(name)?.polls.health.isAnswering) counts.answering++;
@@ -57,7 +58,9 @@ export function cacheReach(
       .sort((a, b) => isMember(b) - isMember(a))
       .slice(0, MAX_LISTED)
       .map(({ group, name }) => reachKey(group, name)),
-    missedCachegroups: [...missed].filter((one) => !reached.has(one)).slice(0, MAX_LISTED),
+    missedCachegroups: [...missed]
+      .filter((one) => !reached.has(one) && !caches.inCachegroup(one).some(isOwnResting))
+      .slice(0, MAX_LISTED),
     example: exampleOf(firstMissed ?? firstUnanswered),
     isBlind,
   };

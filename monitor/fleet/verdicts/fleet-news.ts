@@ -1,12 +1,15 @@
 import { type CacheName, type GroupName, groupName, type MonitorName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { Address, ObservedCache } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import { isInService } from './live-cachegroups.ts';
 import type { Input, Observed, ObserverNews, Summarized } from './messages.ts';
-import type { OwnObservation } from './own-polls.ts';
+import type { Observation, PlainObservation } from './observation.ts';
 import type { Reviews } from './reviews.ts';
 import type { MemberOutcome, Observer } from './roster-rows.ts';
+import { sizeOf } from './runs.ts';
+import type { OwnObservation, ReceivedSummary } from './summaries.ts';
 import { NEVER } from './timing.ts';
 
 /** Adds the news of monitors to what this one knows, and decides when others should hear of it. */
@@ -56,10 +59,11 @@ export class FleetNews {
 
   /** Stores this monitor's observations, and reviews their caches. */
   mergeOwn(observations: readonly OwnObservation[]): void {
-    const { self, effects, nowMs } = this.#known;
-    const changes = observations.filter(({ address, observation }) => {
-      address.cache.block?.end();
-      return address.add(observation, self.group, nowMs);
+    const { self, resting, effects, nowMs } = this.#known;
+    const changes = observations.filter((poll) => {
+      resting.wake(poll.address.cache);
+      resting.addOwnPoll(poll);
+      return poll.address.add(poll.observation, self.group, nowMs);
     });
     this.#reviews.review(new Set(observations.map(({ address }) => address.cache)));
     if (changes.length > 0) effects.push({ kind: 'notify' });
@@ -67,37 +71,37 @@ export class FleetNews {
 
   /** Stores other monitors' observations, and reviews their caches. */
   merge(news: Extract<Input, { kind: 'reported' | 'observed' }>): void {
-    const { self, roster, caches, effects, nowMs } = this.#known;
+    const { self, roster, caches, resting, effects, nowMs, wallMs } = this.#known;
     const isFirstHand = news.kind === 'observed';
     const due = new Set<ObservedCache>();
     if (isFirstHand) this.#recordOlderAnswer(news.observations);
     let isNews = false;
-    const store = (
-      some: readonly ObservedCache[],
-      { family, isLastState, ...row }: Omit<Observed, 'caches'>,
-    ): void => {
-      const observer = roster.register(row.observation.observer);
-      const observation = { ...row.observation, observer, changedMs: NEVER };
+    const stored = (one: PlainObservation): Observation => ({
+      ...one,
+      observer: roster.register(one.observer),
+      changedMs: NEVER,
+    });
+    const store = (some: readonly ObservedCache[], family: Family, one: Observation, isLastState = false) => {
       for (const cache of some) {
+        if (cache.isResting) due.add(cache);
+        resting.wake(cache);
         const address = caches.ensureAddress(cache, family, nowMs);
         const { observations: before, last } = address;
-        if (isLastState) address.offerLastState(observation);
-        else if (address.add(observation, self.group, nowMs))
-          isNews ||= isFirstHand || this.#reportsOn(observer);
+        if (isLastState) address.offerLastState(one);
+        else if (address.add(one, self.group, nowMs)) isNews ||= isFirstHand || this.#reportsOn(one.observer);
         if (address.observations !== before || address.last !== last) due.add(cache);
       }
     };
-    for (const observed of news.observations) {
-      const some = this.#cachesNamed(observed.caches);
-      for (const { block } of some) block?.end();
-      store(some, observed);
+    for (const { caches: names, family, observation, isLastState } of news.observations)
+      store(this.#cachesNamed(names), family, stored(observation), isLastState);
+    const taken = new Set<ReceivedSummary>();
+    for (const { runs, family, observation: plain } of isFirstHand ? [] : largestFirst(news.summaries)) {
+      const observation = stored(plain);
+      const { others, woken, times } = resting.receive(family, observation, runs, taken);
+      for (const cache of woken) due.add(cache);
+      store(others, family, observation);
+      if (times) effects.push({ kind: 'renew', times, receivedMs: wallMs, lastPollMs: plain.lastPollMs });
     }
-    // All blocks that have to end do so first. Otherwise only the first cache of one would be due for a review.
-    const summaries = isFirstHand ? [] : news.summaries;
-    const recordsOf = ({ runs, family, observation }: Summarized): readonly ObservedCache[] =>
-      caches.layout.recordsIn(runs, (block) => block.isRenewedBy(family, observation));
-    for (const summary of summaries) recordsOf(summary);
-    for (const summary of summaries) store(recordsOf(summary), summary);
     this.#reviews.review(due);
     if (isNews) effects.push({ kind: 'notify' });
   }
@@ -138,3 +142,6 @@ export class FleetNews {
     return isLocal || nowMs < roster.group(group).relayedUntilMs;
   }
 }
+
+const largestFirst = (summaries: readonly Summarized[]): readonly Summarized[] =>
+  summaries.toSorted((a, b) => sizeOf(b.runs) - sizeOf(a.runs));

@@ -6,11 +6,13 @@ import { OpinionRequests } from './opinion-requests.ts';
 import { OwnNetwork } from './own-network.ts';
 import type { Paths } from './paths.ts';
 import { Records } from './records.ts';
+import { RestingCaches } from './resting-caches.ts';
 import type { Roster } from './roster.ts';
 import { Uplink } from './uplink.ts';
 
 /** The state that all parts of the state machine share: the records, and what follows from them. */
 export class Knowledge extends Records {
+  readonly resting: RestingCaches = new RestingCaches(this);
   readonly uplink: Uplink = new Uplink(this);
   readonly network: OwnNetwork = new OwnNetwork(this);
   readonly blindness: Blindness = new Blindness(this);
@@ -26,6 +28,7 @@ export type KnownToOthers = Readonly<
     roster: Omit<Roster, 'configure' | 'register' | 'hear' | 'tick' | `note${string}`>;
     paths: Omit<Paths, 'mergePath' | 'takeChanges' | 'prune'>;
     caches: Readonly<Omit<ObservedCaches, 'apply' | 'update' | 'ensureAddress' | 'extendWaits'>>;
+    resting: Readonly<Pick<RestingCaches, 'summaries' | 'ownCount'>>;
     uplink: Pick<Uplink, 'own' | 'isBeyond'>;
     network: Pick<OwnNetwork, 'beyondMs' | 'cutOffReason'>;
     blindness: Readonly<Pick<Blindness, 'reason' | 'uplinkProblem'>>;

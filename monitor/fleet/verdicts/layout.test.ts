@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as fc from 'fast-check';
 import type { ObservedCache } from './address.ts';
-import { Layout, toRuns } from './layout.ts';
+import { Layout } from './layout.ts';
+import { toRuns } from './runs.ts';
 
 const cachesOf = (...names: readonly string[]) => names.map((name) => ({ name, index: -1 }) as ObservedCache);
 

@@ -3,7 +3,7 @@
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { OpinionRequest } from '../../api/observations-route.ts';
-import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
+import type { ReceivedVerdict, SharedTimes } from '../../health/cache-inputs.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
@@ -11,6 +11,7 @@ import type { LocalState } from './address.ts';
 import type { PlainObservation } from './observation.ts';
 import type { CachesPlan } from './observed-caches.ts';
 import type { MemberOutcome, MonitorId, MonitorNews, Path, ReportedUplink } from './roster-rows.ts';
+import type { Runs } from './runs.ts';
 import type { VerdictsConfig } from './verdicts-config.ts';
 
 /** The circumstances of a step. */
@@ -68,6 +69,8 @@ export type Input = Readonly<
 export type Effect = Readonly<
   /** Gives these verdicts to `CacheStates`, so that minimums see them together. */
   | { kind: 'publish'; verdicts: ReadonlyMap<CacheName, ReceivedVerdict> }
+  /** Sets the times of all verdicts that were published with this `SharedTimes`. */
+  | { kind: 'renew'; times: SharedTimes; receivedMs: number; lastPollMs: number | null }
   /** Sends the next scheduled poll of a cache early. */
   | { kind: 'poll-soon'; cache: CacheName; family: Family }
   | { kind: 'send-probe'; probe: SentProbe }
@@ -99,7 +102,7 @@ export const byName = (observed: Observed<{ readonly name: CacheName }>): Observ
 
 /** A routine poll that applies to each cache in these runs of the `Layout`. */
 export interface Summarized extends Pick<Observed, 'family' | 'observation'> {
-  readonly runs: readonly number[];
+  readonly runs: Runs;
 }
 
 export interface ObserverNews extends Readonly<MonitorNews> {

@@ -3,7 +3,7 @@
 import type { Measurement } from '../../health/cause.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { hasSameFamilies, isUnmeasured } from '../../health/overload.ts';
-import type { Verdict } from '../../health/verdict.ts';
+import { sameVerdict, type Verdict } from '../../health/verdict.ts';
 import type { MonitorId, Observer } from './roster-rows.ts';
 import { MAX_DELAY_MS } from './timing.ts';
 
@@ -76,6 +76,13 @@ export const isNewer = (next: PlainObservation, known: PlainObservation): boolea
 /** Returns true for a scheduled poll with nothing to report. */
 export const isRoutine = ({ result, isScheduled, sinceMs, lacks }: PlainObservation): boolean =>
   result === 'healthy' && lacks === undefined && isScheduled && sinceMs === null;
+
+export const perMille = ({ errorShare }: PlainObservation): number | undefined =>
+  errorShare === undefined ? undefined : Math.round(1000 * errorShare);
+
+/** Returns true if two routine polls of one monitor fit the same summary. */
+export const isAlike = (a: PlainObservation, b: PlainObservation): boolean =>
+  a.pollsBoth === b.pollsBoth && perMille(a) === perMille(b) && sameVerdict(a.verdict, b.verdict);
 
 export const differs = (a: PlainObservation, b: PlainObservation): boolean =>
   a.result !== b.result ||

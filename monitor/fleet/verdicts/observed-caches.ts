@@ -26,7 +26,9 @@ export interface CachesPlan {
 export class ObservedCaches {
   /** The addresses that are not settled. */
   readonly doubts = new Set<Address>();
-  /** The caches that this group observes or that have news. Unless it relays, a report has no others. */
+  /** The caches that do not rest. */
+  readonly awake = new Set<ObservedCache>();
+  /** Those of them that this group observes or that have news. Unless it relays, a report has rows on no others. */
   readonly notable = new Set<ObservedCache>();
   readonly unpollable: ObservedCache[] = [];
   /** The addresses on which a scheduled poll of this process has had an answer in time. */
@@ -37,14 +39,14 @@ export class ObservedCaches {
   #caches = new Map<CacheName, ObservedCache>();
   #byCachegroup = new Map<CachegroupName, ObservedCache[]>();
 
-  /** Follows the caches of `CacheStates`. An address that remains keeps its observations. */
+  /** Follows the caches of `CacheStates`. An address that remains keeps its observations. No cache may be resting. */
   apply({ states, polling, newNames }: CachesPlan, nowMs: number): void {
-    for (const { block } of this.layout.records) block?.end();
     const before = this.#caches;
     const renamed = new Map(Array.from(newNames, ([old, name]) => [name, before.get(old)]));
     this.#caches = new Map();
     this.#byCachegroup = new Map();
     this.unpollable.length = 0;
+    this.awake.clear();
     this.notable.clear();
     for (const state of states) {
       if (state.phase === 'online') continue;
@@ -55,6 +57,7 @@ export class ObservedCaches {
       this.#noteHandover(known?.state ?? state, state);
       if (!polling.has(name)) this.unpollable.push(cache);
       this.#caches.set(cache.name, cache);
+      this.awake.add(cache);
       this.notable.add(cache);
       getOrCreate(this.#byCachegroup, cache.cachegroup, () => []).push(cache);
     }
@@ -64,13 +67,9 @@ export class ObservedCaches {
         this.doubts.delete(address);
   }
 
-  update(states: readonly LocalState[]): void {
-    for (const state of states) {
-      const cache = this.get(state.monitored.name);
-      if (cache === undefined) continue;
-      this.#noteHandover(cache.state, state);
-      cache.state = state;
-    }
+  update(cache: ObservedCache, state: LocalState): void {
+    this.#noteHandover(cache.state, state);
+    cache.state = state;
   }
 
   get(name: CacheName): ObservedCache | undefined {
@@ -186,7 +185,6 @@ export class ObservedCaches {
     nowMs: number,
   ): ObservedCache {
     const { name, server } = state.monitored;
-    const addresses: Address[] = [];
     const { timeoutMs, families } = polling;
     const cache = {
       timeoutMs,
@@ -194,9 +192,9 @@ export class ObservedCaches {
       name,
       cachegroup: server.cachegroup,
       state,
-      addresses,
+      addresses: [] as readonly Address[],
       index: 0,
-      block: null,
+      isResting: false,
     };
     const moved = known === undefined ? [] : movedFamilies(known.state.monitored.server, server);
     const hasLeft = known !== undefined && known.cachegroup !== server.cachegroup;
@@ -205,11 +203,15 @@ export class ObservedCaches {
       const kept = hasMoved ? undefined : known?.addresses.find((one) => one.family === family);
       const hasFamily = family === 'ipv4' ? state.monitored.hasIpv4 : state.monitored.hasIpv6;
       if (!polling.families.includes(family) && (kept === undefined || !hasFamily)) continue;
-      const address = kept ?? newAddress(cache, family, nowMs);
+      const path = this.inCachegroup(cache.cachegroup)[0]?.addresses.find(
+        (one) => one.family === family,
+      )?.path;
+      const address = kept ?? newAddress(cache, family, nowMs, path);
       address.follow(cache, nowMs);
       // Reports leave out the polls of an old address or port, but not those from an old cachegroup.
       if (hasMoved) address.endState(hasLeft ? nowMs : NEVER);
-      addresses.push(address);
+      // `push` would make V8 reserve 17 elements.
+      cache.addresses = cache.addresses.concat(address);
     }
     return cache;
   }

@@ -10,15 +10,11 @@ import { isAnswer, type Observation } from './observation.ts';
 import type { OpinionQueue } from './opinion-queue.ts';
 import { type Failures, isUrgent, OwnFailures } from './own-failures.ts';
 import type { Probes } from './probes.ts';
+import type { OwnObservation } from './summaries.ts';
 import { maxSilenceMs, NEVER, networkToleranceMs } from './timing.ts';
 
 /** A finished poll by this monitor, scheduled or as a deputy. */
 type OwnPoll = PollEnd & Finding & Pick<Observation, 'isScheduled'>;
-
-export interface OwnObservation {
-  readonly address: Address;
-  readonly observation: Observation;
-}
 
 type Draft = Omit<Observation, 'observer' | 'sequence' | 'changedMs'>;
 

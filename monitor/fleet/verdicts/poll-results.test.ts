@@ -106,7 +106,7 @@ describe("a deputy's report over IPv4", () => {
     const { caches } = new ScriptedFleet({ families: BOTH, profile }).monitor('b-0').verdicts.known;
     const address = caches.find(cache, 'ipv4') ?? assert.fail();
     const { state } = address.cache;
-    caches.update([{ ...state, decided: UP, hold }]);
+    caches.update(address.cache, { ...state, decided: UP, hold });
     const evaluation = new LocalPolls().record(state.monitored, pollOf(reply, 0));
     const { result, verdict } = opinionResult(address, evaluation, 'both', 0);
     return { result, verdict, text: statusText(verdict), overload: findingsOf(verdict.cause).overload };

@@ -63,7 +63,7 @@ function published(observations: readonly Observation[], changes: Changes = {}):
   };
   const cache = {
     ...{ name: monitored.name, cachegroup: cachegroupName('lima'), state: { monitored } as CacheState },
-    ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0, block: null },
+    ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0, isResting: false },
   };
   const address = {
     ...newAddress(cache, family, NOW),

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ObservedCache } from './address.ts';
-import { Layout } from './layout.ts';
 import type { FleetOptions } from './testing/script.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
 import { newsMs, SLOW_TICK_MS } from './timing.ts';
@@ -24,31 +22,25 @@ function publishedIn(fleet: ScriptedFleet, ms: number, prefix = 'a1'): number {
     .length;
 }
 
-class CountingLayout extends Layout {
-  walks = 0;
-
-  override get records(): ObservedCache[] {
-    this.walks++;
-    return super.records;
-  }
-}
-
-/** Lets time pass. Returns how often a-0 has gone through all its records. */
+/** Lets time pass. Returns how often a-0 has gone through the caches that are awake. */
 function walksIn(fleet: ScriptedFleet, ms: number): number {
-  const { caches } = fleet.monitor('a-0').verdicts.known;
-  const layout = new CountingLayout(caches.byCachegroup.values());
-  caches.layout = layout;
+  const { awake } = fleet.monitor('a-0').verdicts.known.caches;
+  let walks = 0;
+  awake[Symbol.iterator] = () => {
+    walks++;
+    return awake.values();
+  };
   fleet.pass(ms);
-  return layout.walks;
+  return walks;
 }
 
 describe('a healthy CDN', () => {
-  it("costs one verdict per report for another group's cachegroup", () => {
-    assert.ok(publishedIn(settled(), 3 * INTERVAL_MS) <= 3);
+  it("costs no verdict for another group's caches", () => {
+    assert.equal(publishedIn(settled().pass(NEWS_MS), 3 * INTERVAL_MS), 0);
   });
 
-  it('is searched for expired results less than once per interval', () => {
-    assert.ok(walksIn(settled(), 4 * INTERVAL_MS) < 4);
+  it('is not searched for expired results', () => {
+    assert.equal(walksIn(settled().pass(2 * NEWS_MS), 4 * INTERVAL_MS), 0);
   });
 
   it('needs no second opinions, even when nothing has changed for a long time', () => {
@@ -68,8 +60,8 @@ describe('an outage', () => {
     const fleet = settled();
     fleet.replyTo = ({ cachegroup }) => (cachegroup === 'a1' ? 'overloaded' : 'healthy');
     fleet.pass(2 * INTERVAL_MS).replyTo = () => 'healthy';
-    const { doubts, notable } = fleet.pass(NEWS_MS + 3 * INTERVAL_MS).monitor('b-0').verdicts.known.caches;
-    assert.deepEqual([doubts.size, Array.from(notable, ({ name }) => name)], [0, ['b1-0']]);
+    const { doubts, awake } = fleet.pass(NEWS_MS + 3 * INTERVAL_MS).monitor('b-0').verdicts.known.caches;
+    assert.deepEqual([doubts.size, awake.size], [0, 0]);
   });
 
   it('whose results expire one by one is searched for them only at slow ticks', () => {

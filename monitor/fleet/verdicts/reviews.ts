@@ -1,14 +1,14 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
-import type { Address, ObservedCache } from './address.ts';
-import { type CalmCache, publishInBlocks } from './blocks.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
+import type { Address, LocalState, ObservedCache } from './address.ts';
 import { DeadCachegroups } from './dead-cachegroups.ts';
 import { decidingParts, isUnpolled } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
 import { isAnswer, isRoutine, type Observation } from './observation.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { verdictToPublish } from './publish.ts';
-import { type AddressVerdict, addressVerdict } from './published-verdict.ts';
+import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
 import type { Observer } from './roster-rows.ts';
 import { decide, type Facts } from './rule.ts';
 import { measuringMs, NEVER, newsMs, usesSecondOpinions } from './timing.ts';
@@ -32,42 +32,52 @@ export class Reviews {
     this.#firstReviewMs = NEVER;
   }
 
+  /** Takes the states that have changed in `CacheStates`, and reviews the resting caches that this affects. */
+  update(states: readonly LocalState[]): void {
+    const { caches, resting } = this.#known;
+    const woken = new Set<ObservedCache>();
+    for (const state of states) {
+      const cache = caches.get(state.monitored.name);
+      if (cache === undefined) continue;
+      if (cache.isResting && endsRest(cache.state, state)) {
+        resting.wake(cache);
+        woken.add(cache);
+      }
+      caches.update(cache, state);
+    }
+    this.review(woken);
+  }
+
   /** Applies the rule to these caches, and publishes the results together. */
   review(caches: ReadonlySet<ObservedCache>): void {
     const known = this.#known;
     const verdicts = new Map<CacheName, ReceivedVerdict>();
-    const calm: CalmCache[] = [];
-    for (const cache of this.#recordsOf(caches)) {
+    for (const cache of caches) {
       // A failure may be confirmed after a snapshot has moved its cache, and must not take the new address down.
       if (known.caches.get(cache.name) !== cache) continue;
-      const verdict = verdictToPublish(known, cache, this.#reviewCache(cache));
-      if (verdict === null) continue;
-      if (known.caches.notable.has(cache)) verdicts.set(cache.name, verdict);
-      else calm.push({ cache, verdict });
-    }
-    publishInBlocks(calm, verdicts);
-    if (verdicts.size > 0) known.effects.push({ kind: 'publish', verdicts });
-  }
-
-  /** Replaces the caches of a block by its first. If an observation has expired, the block ends, and all are due. */
-  #recordsOf(caches: ReadonlySet<ObservedCache>): ReadonlySet<ObservedCache> {
-    const records = new Set<ObservedCache>();
-    for (const cache of caches) {
-      const { block } = cache;
-      if (block === null || cache.addresses.every((one) => one.observations.every(this.#freshness(cache))))
-        records.add(block?.first ?? cache);
-      else {
-        block.end();
-        for (const one of block.caches) records.add(one);
+      known.resting.wake(cache);
+      const parts = this.#reviewCache(cache);
+      const verdict = verdictToPublish(known, cache, parts);
+      if (this.#isCalm(cache) && verdict !== null && known.resting.rest(cache)) {
+        const { by } = cacheVerdict(parts).latest ?? {};
+        const sharedTimes = by && known.resting.summaryOf(by)?.times;
+        verdicts.set(cache.name, sharedTimes ? { ...verdict, sharedTimes } : verdict);
+        continue;
       }
+      if (verdict !== null) verdicts.set(cache.name, verdict);
+      for (const { reviewMs } of cache.addresses)
+        this.#firstReviewMs = Math.min(this.#firstReviewMs, reviewMs);
     }
-    return records;
+    if (verdicts.size > 0) known.effects.push({ kind: 'publish', verdicts });
   }
 
   /** Reviews the waits that have ended or have news of their paths, and with `all` also expired observations. */
   reviewDue(all: boolean, changedPaths: { has(path: string): boolean }): void {
-    const { caches, roster, network, nowMs } = this.#known;
-    const due = new Set(observedBy(caches, roster.tick(network.isCutOff)));
+    const { caches, resting, roster, network, nowMs } = this.#known;
+    const silent = roster.tick(network.isCutOff);
+    if (resting.wakeLate()) this.#firstReviewMs = NEVER;
+    const expired = all || silent.length > 0 ? resting.expire(silent) : [];
+    const due = new Set([...expired, ...observedBy(caches, silent)]);
     const deadPaths = this.#dead.takeChanges();
     for (const address of caches.doubts) {
       const { cache, reviewMs, path } = address;
@@ -76,12 +86,26 @@ export class Reviews {
     }
     if (all && nowMs >= this.#firstReviewMs) {
       this.#firstReviewMs = Number.POSITIVE_INFINITY;
-      for (const cache of caches.layout.records)
+      for (const cache of caches.awake)
         for (const { reviewMs } of cache.addresses)
           if (reviewMs <= nowMs) due.add(cache);
           else this.#firstReviewMs = Math.min(this.#firstReviewMs, reviewMs);
     }
     this.review(due);
+  }
+
+  /** Returns true if the owner finds a cache healthy, and reports have no news of it. Sets a review for the end of its news. */
+  #isCalm({ addresses }: ObservedCache): boolean {
+    const { config, nowMs } = this.#known;
+    let calmMs = NEVER;
+    for (const address of addresses) {
+      const { decision, observations, changedMs } = address;
+      const isDecided = observations.length > 0 ? decision.row === 'owner' : isUnpolled(address);
+      if (!isDecided || !address.isSettled || !observations.every(isRoutine)) return false;
+      calmMs = Math.max(calmMs, changedMs + newsMs(config));
+    }
+    if (nowMs <= calmMs) addresses[0]?.reviewAt(calmMs + 1, calmMs + 1, nowMs);
+    return nowMs > calmMs;
   }
 
   /** Returns the results that make up the verdict on the cache. */
@@ -93,7 +117,6 @@ export class Reviews {
       if (isUnpolled(address)) address.clear();
       else this.#decide(address);
       caches.doubts[address.isSettled ? 'delete' : 'add'](address);
-      this.#firstReviewMs = Math.min(this.#firstReviewMs, address.reviewMs);
       const part = addressVerdict(address, usesSecondOpinions(config));
       if (part === null) continue;
       parts.push(part);
@@ -174,10 +197,14 @@ export class Reviews {
   }
 }
 
-function observedBy({ layout }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
+/** The verdict that a cache was published with as it came to rest is no reason to wake it. */
+const endsRest = (before: LocalState, next: LocalState): boolean =>
+  isPolledLocally(before) !== isPolledLocally(next) || (next.decided ?? next.verdict)?.isAvailable !== true;
+
+function observedBy({ awake }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
   const isTheirs = ({ observations }: Address): boolean =>
     observations.some(({ observer }) => monitors.includes(observer));
-  return monitors.length === 0 ? [] : layout.records.filter(({ addresses }) => addresses.some(isTheirs));
+  return monitors.length === 0 ? [] : [...awake].filter(({ addresses }) => addresses.some(isTheirs));
 }
 
 function shouldReach(known: Knowledge, monitor: Observer, address: Address): boolean {

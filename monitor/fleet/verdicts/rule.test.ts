@@ -345,7 +345,7 @@ describe('the wait for second opinions over the second IP family', () => {
     const state = { monitored: monitoredCache() } as CacheState;
     const cache = {
       ...{ name: state.monitored.name, cachegroup: cachegroupName('a1'), state, addresses },
-      ...{ timeoutMs: 2000, families: [], index: 0, block: null },
+      ...{ timeoutMs: 2000, families: [], index: 0, isResting: false },
     };
     const [ipv4, ipv6] = [newAddress(cache, 'ipv4', 0), newAddress(cache, 'ipv6', 0)];
     addresses.push(ipv4, ipv6);

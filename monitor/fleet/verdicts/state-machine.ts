@@ -58,13 +58,13 @@ export class StateMachine {
   }
 
   #take(input: Input): unknown {
-    const { roster, caches, uplink, network, requests, nowMs } = this.known;
+    const { roster, uplink, network, requests, nowMs } = this.known;
     switch (input.kind) {
       case 'config':
         return this.#configure(input);
       case 'local':
         this.#isStarting = input.isStarting;
-        return caches.update(input.states);
+        return this.#reviews.update(input.states);
       case 'tick':
         this.known.newsDelayMs = input.newsDelayMs;
         return this.#tick();
@@ -146,7 +146,8 @@ export class StateMachine {
 
   #configure({ config, isStarting, ...plan }: Extract<Input, { kind: 'config' }>): void {
     const { known } = this;
-    const { roster, paths, caches, uplink, network, nowMs } = known;
+    const { roster, paths, caches, resting, uplink, network, nowMs } = known;
+    resting.clear();
     network.prepareFor(config);
     known.config = config;
     known.usualPace = new Pace(config);
@@ -157,6 +158,7 @@ export class StateMachine {
     this.#isStarting = isStarting;
     this.#updateSelf();
     caches.apply(plan, nowMs);
+    resting.addEarlierPolls();
     for (const { addresses } of caches.all) for (const one of addresses) one.keepGroups(roster);
     paths.prune(roster, forgotten, caches.byCachegroup);
     for (const part of [uplink, network, this.#probes, this.#reviews]) part.configure();

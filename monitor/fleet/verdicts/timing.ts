@@ -74,6 +74,10 @@ export const shownPathsMs = ({ peerIntervalMs }: PeerInterval): number => 10 * p
 /** Returns the time in which a monitor polls a cache once over each IP family. */
 export const roundMs = ({ intervalMs }: VerdictRules, families: number): number => families * intervalMs;
 
+/** Returns the age at which a poll is late, because the next one should have ended. */
+export const lateMs = (rules: VerdictRules, families: number, timeoutMs: number): number =>
+  roundMs(rules, families) + timeoutMs / 4;
+
 /** A monitor is cut off if no cache responds for longer than this: two polls, which may be slow, and a report of them. */
 export const maxSilenceMs = (rules: VerdictRules): number =>
   2 * Math.max(rules.intervalMs, rules.longestTimeoutMs) + rules.peerIntervalMs;

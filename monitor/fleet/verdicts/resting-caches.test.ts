@@ -5,11 +5,11 @@ import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { HEALTHY } from '../../health/cause.ts';
 import { described } from '../../health/findings.ts';
 import { sharedVerdict } from '../../health/verdict.ts';
-import { toRuns } from './layout.ts';
 import type { Summarized } from './messages.ts';
 import type { PlainObservation } from './observation.ts';
 import { pathKey } from './paths.ts';
 import type { MonitorId } from './roster-rows.ts';
+import { toRuns } from './runs.ts';
 import type { FleetOptions } from './testing/script.ts';
 import { INTERVAL_MS, ScriptedFleet } from './testing/scripted-fleet.ts';
 import type { ScriptedMonitor } from './testing/scripted-monitor.ts';
@@ -81,7 +81,7 @@ class Reader {
   }
 }
 
-it('a summary of a healthy cachegroup publishes one verdict, however many caches it has', () => {
+it('a summary of a healthy cachegroup publishes no verdict, and gives all its caches a new time', () => {
   const reader = new Reader();
   reader.read(reader.summary('a-0', A1));
   const sinceMs = reader.fleet.nowMs;
@@ -89,7 +89,7 @@ it('a summary of a healthy cachegroup publishes one verdict, however many caches
   const published = reader.monitor
     .effects('publish', sinceMs)
     .flatMap(({ verdicts }) => [...verdicts.keys()]);
-  assert.equal(published.filter((name) => A1.includes(name)).length, 1);
+  assert.equal(published.filter((name) => A1.includes(name)).length, 0);
   for (const cache of A1) assert.equal(reader.stateOf(cache).lastPollMs, sinceMs);
 });
 
