@@ -22,6 +22,7 @@ import { monitorsTrial, type Tester } from './monitors-trial.ts';
 import { cdnKey, listGroups, listReports, type OperatorContext } from './operator-context.ts';
 import { byAge, chooseTrafficOps, type ResolvedGroup, specVersion } from './resolve-group.ts';
 import { monitorsNow, runningPods } from './running-pods.ts';
+import { loadSavedSnapshot } from './saved-snapshot.ts';
 import { type KeeperOptions, SnapshotKeeper } from './snapshot-keeper.ts';
 import { StoredDocuments } from './stored-documents.ts';
 import { allowedAccess, checkSecretAllows, trafficOpsConnection } from './traffic-ops-access.ts';
@@ -104,7 +105,7 @@ export class CdnController {
       return {};
     }
     const groups = [first, ...others] as const;
-    const view = this.#ensureView(cdn, groups);
+    const view = await this.#ensureView(cdn, groups);
     const { snapshot } = view.keeper;
     const nowMs = this.#context.nowMs();
     // A group that may not use any Traffic Ops gets no monitors.
@@ -202,7 +203,7 @@ export class CdnController {
   }
 
   /** Starts a new keeper if the access to Traffic Ops has changed. */
-  #ensureView(cdn: CdnName, groups: readonly [ResolvedGroup, ...ResolvedGroup[]]): CdnView {
+  async #ensureView(cdn: CdnName, groups: readonly [ResolvedGroup, ...ResolvedGroup[]]): Promise<CdnView> {
     const access = chooseTrafficOps(groups, (plan) => allowedAccess(this.#context, plan));
     const known = this.#views.get(cdn);
     if (known !== undefined && isDeepStrictEqual(known.access, access)) return known;
@@ -223,7 +224,7 @@ export class CdnController {
       isReleased: (id) =>
         this.#testers(cdn, access.url).some(({ report }) => report.reach?.snapshotId === id),
       maxBytes: settings.trafficOpsMaxBytes,
-      kept,
+      saved: await loadSavedSnapshot(kept, cdn, this.#logOf(cdn)),
       log: this.#logOf(cdn),
       onChange: () => this.enqueue(cdn),
       onStatus: (status) => this.#context.metrics.trafficOps(cdn, status),

@@ -48,7 +48,7 @@ test('the operator logs in with the certificate in a Secret, survives a broken o
     connect: (signal) => trafficOpsConnection(context, access, signal),
     userAgent: 'test/1',
     shrinkHoldMs: 0,
-    kept: [],
+    saved: null,
     log,
     onChange: () => {},
     onStatus: () => {},

@@ -8,6 +8,7 @@ import { until } from '../../common/snapshot/testing/feed-harness.ts';
 import { FakeTrafficOps } from '../../common/traffic-ops/testing/fake-traffic-ops.ts';
 import { CDN, crConfigText } from '../../common/traffic-ops/testing/fixtures.ts';
 import { snapshotConfigMaps } from '../resources/snapshot-config-maps.ts';
+import { loadSavedSnapshot } from './saved-snapshot.ts';
 import { type KeeperOptions, SnapshotKeeper, type TrafficOpsFacts } from './snapshot-keeper.ts';
 
 const quiet = { error() {}, warning() {}, info() {}, debug() {} };
@@ -26,7 +27,7 @@ function keeping(t: TestContext, from: FakeTrafficOps, changes: Partial<KeeperOp
     connect: async () => ({ url: from.url, username: 'tm', password: 'secret', insecure: false }),
     userAgent: 'test/1',
     shrinkHoldMs: 0,
-    kept: [],
+    saved: null,
     log: quiet,
     onChange: () => {},
     onStatus: () => {},
@@ -36,6 +37,8 @@ function keeping(t: TestContext, from: FakeTrafficOps, changes: Partial<KeeperOp
   t.after(() => keeper.stop());
   return keeper;
 }
+
+const savedIn = (maps: readonly ConfigMap[]) => loadSavedSnapshot(maps, cdnName(CDN), quiet);
 
 async function keptOf(t: TestContext, from: FakeTrafficOps): Promise<ConfigMap[]> {
   const keeper = keeping(t, from);
@@ -92,7 +95,7 @@ test('a saved snapshot is used while Traffic Ops is down', async (t) => {
   const kept = await keptOf(t, await trafficOps(t));
   const away = await trafficOps(t);
   await away.close();
-  const keeper = keeping(t, away, { kept });
+  const keeper = keeping(t, away, { saved: await savedIn(kept) });
   await until(() => keeper.snapshot !== null);
   assert.equal(keeper.snapshot?.crConfig.stats.date, 100);
   await until(() => keeper.facts.problem !== null);
@@ -105,7 +108,7 @@ test('an older snapshot is refused after a restart too, and the reason is report
   newer.snapshot = crConfigText(300);
   const kept = await keptOf(t, newer);
   const older = await trafficOps(t);
-  const keeper = keeping(t, older, { kept });
+  const keeper = keeping(t, older, { saved: await savedIn(kept) });
   await until(() => /older/.test(keeper.facts.problem ?? ''));
   assert.equal(keeper.facts.reachable, true);
   assert.equal(keeper.snapshot?.crConfig.stats.date, 300);
@@ -128,7 +131,7 @@ test('pieces of a snapshot that do not fit together are ignored', async (t) => {
   const from = await trafficOps(t);
   const [first] = await keptOf(t, from);
   const broken = { ...first, binaryData: { ...first?.binaryData, 'crconfig.json.gz.0': 'AAAA' } };
-  const keeper = keeping(t, from, { kept: [broken] });
+  const keeper = keeping(t, from, { saved: await savedIn([broken]) });
   await until(() => keeper.snapshot?.source === 'traffic-ops');
 });
 

@@ -1,21 +1,19 @@
 import { isDeepStrictEqual, promisify } from 'node:util';
-import { gunzipSync, gzip } from 'node:zlib';
+import { gzip } from 'node:zlib';
 import type { CdnName } from '../../common/ids.ts';
-import type { ConfigMap } from '../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
 import { checkReplacement } from '../../common/pem.ts';
-import { type BackupDocuments, decodeBackup } from '../../common/snapshot/feed/backup-files.ts';
+import type { BackupDocuments } from '../../common/snapshot/feed/backup-files.ts';
 import {
   TrafficOpsFeed,
   type TrafficOpsFeedOptions,
   type TrafficOpsStatus,
 } from '../../common/snapshot/feed/feed.ts';
 import { LastingProblem } from '../../common/snapshot/feed/feed-state.ts';
-import { pieceNames, SEED_FILES } from '../../common/snapshot/feed/snapshot-seed.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import { type Clock, monotonicClock } from '../../common/time.ts';
 import { certificateSummary, validityProblem } from '../../common/traffic-ops/client-certificate.ts';
-import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
+import type { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import { withoutCredentials } from '../../common/url-credentials.ts';
 
@@ -55,8 +53,8 @@ export interface KeeperOptions {
   readonly isReleased?: TrafficOpsFeedOptions['isReleased'];
   /** Maximum size of a Traffic Ops response, or undefined for the default. */
   readonly maxBytes?: number | undefined;
-  /** The ConfigMaps in which the last snapshot was kept, in any order. */
-  readonly kept: readonly ConfigMap[];
+  /** The snapshot to start with, from `loadSavedSnapshot`. */
+  readonly saved: BackupDocuments | null;
   readonly log: Log;
   /** Called if there is a new snapshot, or the state of Traffic Ops has changed. */
   readonly onChange: () => void;
@@ -79,7 +77,7 @@ const RECONNECT_EVERY_MS = 15_000;
 
 /** Follows the snapshots of one CDN. It keeps the last good one, even across an operator restart. */
 export class SnapshotKeeper {
-  readonly #options: Omit<KeeperOptions, 'kept'>;
+  readonly #options: Omit<KeeperOptions, 'saved'>;
   readonly #clock: Clock;
   readonly #stop = new AbortController();
   /** The saved snapshot that the feed starts from, or null once the feed has it or if there was none. */
@@ -99,17 +97,16 @@ export class SnapshotKeeper {
   #factsRevision = 0;
   #running: Promise<void> = Promise.resolve();
 
-  constructor({ kept, ...options }: KeeperOptions) {
+  constructor({ saved, ...options }: KeeperOptions) {
     this.#options = options;
     this.#clock = options.clock ?? monotonicClock;
     // The saved snapshot is used immediately: planning must not wait for Traffic Ops, which may be down for
     // long.
-    const found = recovered(kept, options);
-    if (found !== null) {
-      const { monitoring, crConfig } = found.documents;
-      this.#seed = found.documents;
+    if (saved !== null) {
+      const { monitoring, monitoringDocument, crConfig } = saved;
+      this.#seed = saved;
       this.#snapshot = { cdn: options.cdn, monitoring, crConfig, source: 'backup' };
-      this.#gzipped = found.gzipped;
+      this.#gzipped = { monitoring: monitoringDocument.gzipped, crConfig: crConfig.document.gzipped };
     }
     this.#facts = this.#readFacts();
   }
@@ -269,44 +266,4 @@ export class SnapshotKeeper {
     this.#factsRevision++;
     this.#options.onChange();
   }
-}
-
-interface RecoveredSnapshot {
-  readonly documents: BackupDocuments;
-  readonly gzipped: GzippedSnapshot;
-}
-
-/** Returns the snapshot saved in ConfigMaps, or null if it is missing or unusable. */
-function recovered(
-  kept: readonly ConfigMap[],
-  { log, cdn }: Pick<KeeperOptions, 'log' | 'cdn'>,
-): RecoveredSnapshot | null {
-  if (kept.length === 0) return null;
-  try {
-    const gzipped = {
-      monitoring: joined(kept, SEED_FILES.monitoring),
-      crConfig: joined(kept, SEED_FILES.crConfig),
-    };
-    const documents = decodeBackup(gunzipped(gzipped.monitoring), gunzipped(gzipped.crConfig), {
-      monitoring: 'the kept monitoring config',
-      crConfig: 'the kept snapshot',
-    });
-    const other = documents.crConfig.stats.CDN_name;
-    if (other !== cdn) throw new Error(`it belongs to CDN ${other}`);
-    return { documents, gzipped };
-  } catch (error) {
-    log.warning(
-      `the snapshot saved in ConfigMaps cannot be used: ${messageOf(error)}; waiting for a new one`,
-    );
-    return null;
-  }
-}
-
-const gunzipped = (gzipped: Buffer): GzippedDocument => new GzippedDocument(gunzipSync(gzipped), gzipped);
-
-/** The pieces of one document, put together. */
-function joined(maps: readonly ConfigMap[], document: string): Buffer {
-  const all = new Map(maps.flatMap(({ binaryData = {} }) => Object.entries(binaryData)));
-  const pieces = pieceNames(all.keys(), document).map((name) => Buffer.from(all.get(name) ?? '', 'base64'));
-  return Buffer.concat(pieces);
 }

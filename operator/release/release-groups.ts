@@ -156,7 +156,7 @@ export class ReleaseGroups {
     await this.#removeFinalizers(ours);
   }
 
-  /** Returns the names of the CDN's groups that do not belong to the release, and that nobody has deleted. */
+  /** Returns the names of the CDN's groups that do not belong to the release, and are not being deleted. */
   async namesOfOthers(): Promise<readonly string[]> {
     const others = this.#others((await this.#list()) ?? []).map(({ metadata }) => metadata);
     return others.filter((metadata) => !isLeaving(metadata)).map(({ name }) => name);

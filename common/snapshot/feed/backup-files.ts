@@ -2,8 +2,7 @@ import { readFile, stat, utimes } from 'node:fs/promises';
 import { DISK_TIMEOUT_MS, replaceFile, withDiskTimeout, writeProblem } from '../../files.ts';
 import { messageOf } from '../../log.ts';
 import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
-import { crConfigProblem, decodeCrConfig } from '../cr-config.ts';
-import { decodeMonitoringBytes } from '../decode-monitoring.ts';
+import { crConfigProblem } from '../cr-config.ts';
 import type { CrConfig, MonitoringConfig } from '../monitoring.ts';
 import { loadCrConfig, loadMonitoring } from './load-documents.ts';
 
@@ -112,7 +111,11 @@ export class BackupFiles {
   }
 }
 
-/** Like `decodeBackup`, but does not block the event loop. */
+/**
+ * Decodes and validates stored copies of both documents.
+ * @param names their names in error messages
+ * @throws Error naming the unusable document and the problem
+ */
 export async function loadBackup(
   monitoringDocument: GzippedDocument,
   crConfigDocument: GzippedDocument,
@@ -122,25 +125,6 @@ export async function loadBackup(
   const crConfig = await loadCrConfig(crConfigDocument, monitoring)
     .then(validated)
     .catch(unusable(names.crConfig));
-  return { monitoring, monitoringDocument, crConfig };
-}
-
-/**
- * Decodes and validates stored copies of both documents.
- * @param names their names in error messages
- * @throws Error naming the unusable document and the problem
- */
-export function decodeBackup(
-  monitoringDocument: GzippedDocument,
-  crConfigDocument: GzippedDocument,
-  names: { readonly monitoring: string; readonly crConfig: string },
-): BackupDocuments {
-  const monitoring = decodeNamed(names.monitoring, () =>
-    decodeMonitoringBytes(monitoringDocument.decompress()),
-  );
-  const crConfig = decodeNamed(names.crConfig, () =>
-    validated({ document: crConfigDocument, ...decodeCrConfig(crConfigDocument.decompress()) }),
-  );
   return { monitoring, monitoringDocument, crConfig };
 }
 
@@ -156,14 +140,6 @@ const unusable =
   (error: unknown): never => {
     throw new Error(`${name} not usable: ${messageOf(error)}`, { cause: error });
   };
-
-function decodeNamed<Value>(name: string, decode: () => Value): Value {
-  try {
-    return decode();
-  } catch (error) {
-    return unusable(name)(error);
-  }
-}
 
 /**
  * Returns true if the file exists with this size, and refreshes its mtime, which records when the content was

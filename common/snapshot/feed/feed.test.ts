@@ -13,7 +13,7 @@ import {
   monitoringWithCaches,
 } from '../../traffic-ops/testing/fixtures.ts';
 import { feedHarness, until, waitForPolls } from '../testing/feed-harness.ts';
-import { decodeBackup } from './backup-files.ts';
+import { loadBackup } from './backup-files.ts';
 
 async function started(t: TestContext, changes: Parameters<typeof feedHarness>[1] = {}) {
   const harness = await feedHarness(t, changes);
@@ -377,7 +377,7 @@ test('reconfiguring logs in again and keeps the snapshot and the history', async
 
 test('a seed is in force before the first request to Traffic Ops, and nothing older replaces it', async (t) => {
   const kept = (text: string) => new GzippedDocument(Buffer.from(text));
-  const seed = decodeBackup(kept(JSON.stringify(monitoringDocument())), kept(crConfigText(200)), {
+  const seed = await loadBackup(kept(JSON.stringify(monitoringDocument())), kept(crConfigText(200)), {
     monitoring: 'a',
     crConfig: 'b',
   });
