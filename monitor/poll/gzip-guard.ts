@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import { keepOnly } from '../../common/maps.ts';
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 
@@ -20,17 +20,22 @@ interface FinishedPoll {
 export const mayCrashOnGzip = ({ format }: PollTarget, url: string): boolean =>
   format === 'stats_over_http' || url.includes('/_stats');
 
-/** Decides which `stats_over_http` caches may be asked for gzip. All polls of a monitor share it. */
+type Payload = { readonly url: string; readonly monotonicMs: number } | 'large';
+
+/** Both IP families of a URL have the same payload, so the address is left out. */
+const pathOf = (url: string): string => url.replace(/^[^/]*\/\/[^/?]*/, '');
+
+/** Decides which URLs of `stats_over_http` caches may be asked for gzip. All polls of a monitor share it. */
 export class GzipGuard {
   /**
-   * The last small payload of each cache. A large cache stays large even if it shrinks: after a restart, its
+   * The last small payload of each path and cache. A large one stays large even if it shrinks: after a restart, the
    * statistics can grow back between two polls.
    */
-  readonly #payloads = new Map<CacheName, { readonly url: string; readonly monotonicMs: number } | 'large'>();
+  readonly #payloads = new Map<string, Map<CacheName, Payload>>();
 
   /** @param nowMs on the monotonic clock */
-  allows({ cache, probes }: PollTarget, nowMs: number): boolean {
-    const last = this.#payloads.get(cache);
+  allows({ cache, probes }: PollTarget, url: string, nowMs: number): boolean {
+    const last = this.#payloads.get(pathOf(url))?.get(cache);
     if (last === undefined || last === 'large' || nowMs - last.monotonicMs > MAX_AGE_MS) return false;
     return probes.some((probe) => probe.kind === 'http' && probe.url === last.url);
   }
@@ -39,15 +44,19 @@ export class GzipGuard {
   record({ target, probe, outcome, monotonicMs }: FinishedPoll, isReadable: boolean): void {
     if (probe.kind !== 'http' || !mayCrashOnGzip(target, probe.url)) return;
     const { cache } = target;
-    const last = this.#payloads.get(cache);
+    const payloads = getOrCreate(this.#payloads, pathOf(probe.url), () => new Map());
+    const last = payloads.get(cache);
     if (last === 'large') return;
-    if (outcome.kind === 'answer' && outcome.body.length > MAX_GZIP_BYTES) this.#payloads.set(cache, 'large');
-    else if (isReadable) this.#payloads.set(cache, { url: probe.url, monotonicMs });
+    if (outcome.kind === 'answer' && outcome.body.length > MAX_GZIP_BYTES) payloads.set(cache, 'large');
+    else if (isReadable) payloads.set(cache, { url: probe.url, monotonicMs });
     // A failure over one IP family does not cancel what the other has measured.
-    else if (last?.url === probe.url) this.#payloads.delete(cache);
+    else if (last?.url === probe.url) payloads.delete(cache);
   }
 
   keepOnly(caches: Pick<ReadonlySet<CacheName>, 'has'>): void {
-    keepOnly(this.#payloads, caches);
+    for (const [path, payloads] of this.#payloads) {
+      keepOnly(payloads, caches);
+      if (payloads.size === 0) this.#payloads.delete(path);
+    }
   }
 }

@@ -50,7 +50,7 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
           closes: closes(),
           aliases: () => aliasesOf(target),
           asksForGzip: mayCrashOnGzip(target, probe.url)
-            ? () => options.gzip?.allows(target, monotonicNow()) ?? false
+            ? () => options.gzip?.allows(target, probe.url, monotonicNow()) ?? false
             : undefined,
         });
   if (probe.service === undefined) return payload;
