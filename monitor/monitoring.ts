@@ -110,7 +110,8 @@ export class Monitoring implements MonitorParts {
     this.peering = newPeering(context, this);
     this.combined = newCombinedStates(context, this);
     const holdFile = new HoldFile(() => settings().monitor.tmConfigBackupFile, logs.for('poll'));
-    this.protectionLoop = new ProtectionLoop(this.states, this.combined, holdFile);
+    const intervalMs = (): number => this.#applied?.caches.parameters.healthIntervalMs ?? 0;
+    this.protectionLoop = new ProtectionLoop(this.states, this.combined, holdFile, intervalMs);
     this.distributed = settings().monitor.distributedPolling ? this.#newDistributed(ownReport) : null;
     this.causes = new CauseRecorder({
       own: { name: self, startedMs, version, site: settings().monitor.site?.name ?? '' },
@@ -348,7 +349,7 @@ export class Monitoring implements MonitorParts {
     const exporters = own.filter(({ cache }) => caches.monitoring.caches.get(cache)?.managementAddress);
     const urls = exporters.flatMap(({ probes: [probe] }) => (probe?.kind === 'http' ? probe.url : []));
     this.#names.followHosts([...this.snapshots.monitorUrls, ...urls]);
-    growIfLarge(own.length, caches.settings.statPolling);
+    growIfLarge(own.length, caches.parameters.healthIntervalMs, caches.settings.statPolling);
     this.protectionLoop.restoreHolds();
     return this.polling.apply(caches, { own, others });
   }

@@ -6,6 +6,7 @@ import { type Settings, shortHostname } from './config/settings.ts';
 import type { SitePem } from './fleet/links/certificate.ts';
 import type { GateScope } from './health/readiness-gate.ts';
 import type { MonitorLogs } from './log/logs.ts';
+import { Recount } from './peers/recount.ts';
 import { type ChangeNotifications, NEWS_MS } from './serve/change-notifications.ts';
 import type { EventStream } from './serve/events.ts';
 import { SiteListener } from './serve/fleet/site-listener.ts';
@@ -71,6 +72,7 @@ export class Serving {
         }),
       }),
       perCache: () => served.settings().monitor.metricsPerCache,
+      recount: new Recount(served),
     });
     const statsd: StatsdOptions = {
       collect: () => metrics.collect(),

@@ -48,12 +48,13 @@ export function sizeFlags(size: 'small' | 'large', { version }: Pick<NodeJS.Proc
 
 const isNode24 = (version: string): boolean => Number.parseInt(version.slice(1), 10) >= 24;
 
-/** A monitor is small with up to this many polled caches and no statistics. */
-const SMALL_MONITOR = 500;
+/** A monitor without statistics is small unless it exceeds both. Its garbage comes from polls, not from caches. */
+const SMALL_MONITOR = { caches: 500, pollsPerSecond: 200 };
 
 /** Returns to V8's defaults, if the monitor has much to do. */
-export function growIfLarge(polledCaches: number, hasStatistics: boolean): void {
-  if (!hasStatistics && polledCaches <= SMALL_MONITOR) return;
+export function growIfLarge(polledCaches: number, intervalMs: number, hasStatistics: boolean): void {
+  const { caches, pollsPerSecond } = SMALL_MONITOR;
+  if (!hasStatistics && polledCaches <= Math.max(caches, (pollsPerSecond * intervalMs) / 1000)) return;
   const percent = GROWTH_PERCENT[hasStatistics ? 'withStatistics' : 'large'];
   for (const flag of [...collectionFlags(percent, process), ...sizeFlags('large', process)])
     setFlagsFromString(flag);

@@ -141,11 +141,7 @@ export class DistributedMode implements GroupNews {
       peerOptions,
     );
     this.exchange?.apply(document, peerOptions, parameters);
-    this.values.apply({
-      document,
-      site: sites?.split.own ?? null,
-      peerIntervalMs: parameters.peerIntervalMs,
-    });
+    this.values.apply({ ...parameters, document, site: sites?.split.own ?? null });
   }
 
   /** Returns what the readiness gate waits for, or null. */

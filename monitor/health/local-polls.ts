@@ -117,6 +117,10 @@ export class LocalPolls implements PollResults {
   capacityKbps = 0;
   connections: number | null = null;
   errors: ErrorWindow | null = null;
+  /** `TrackedCache` sets these two: the start of the poll behind the verdict, per family, on the monotonic clock. */
+  readonly judgedStartMs: Record<Family, number> = { ipv4: -Infinity, ipv6: -Infinity };
+  /** True if the last health poll was ignored because a newer stat poll had already finished. */
+  wasOutdated = false;
   /** Only one poller feeds `errors`, because their answers may arrive out of order. */
   #errorsFrom: PollerName = 'stat';
   /** The stat polls that pass or violate the payload thresholds. Null without protection. */

@@ -62,12 +62,9 @@ export class TrackedCache implements CacheState {
   polls = NO_POLLS;
   /** The family that the cache has lost while it stays available. Normally null. */
   #familyLoss: FamilyLoss | null = null;
-  /** The start of the poll behind the verdict, per family, on the monotonic clock. */
-  readonly #judgedStartMs: Record<Family, number> = { ipv4: -Infinity, ipv6: -Infinity };
-  /** True if the last health poll was ignored because a newer stat poll had already finished. */
-  #wasOutdated = false;
   /** The poll behind `firstHand`, and the families over which that has failed. */
-  #lastPoll: Pick<ParsedPoll, 'family' | 'poller'> = { family: 'ipv4', poller: 'health' };
+  #lastFamily: Family = 'ipv4';
+  #lastPoller: PollerName = 'health';
   #hasFailed = NONE_FAILED;
   /** Null unless a protected cache is polled here or held. */
   #damping: Damping | null = null;
@@ -175,7 +172,7 @@ export class TrackedCache implements CacheState {
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
     const evaluation = this.polls.record(cache, poll, isShared && this.#mayHaveWaited(family));
     const isOutdated = this.#isOutdated(poll);
-    if (poller === 'health') this.#wasOutdated = isOutdated;
+    if (poller === 'health') this.polls.wasOutdated = isOutdated;
     const effective = withHealthVitals(this.polls, poller, evaluation);
     const previous = this.firstHand ?? this.verdict;
     const finding = isProtected(cache)
@@ -196,7 +193,7 @@ export class TrackedCache implements CacheState {
 
     this.decisiveMs = poll.monotonicMs;
     this.#lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
-    this.#judgedStartMs[family] = startMs(poll);
+    this.polls.judgedStartMs[family] = startMs(poll);
     const verdict =
       finding === null
         ? judge(cache, family, effective, previous, rules.protocol)
@@ -204,8 +201,10 @@ export class TrackedCache implements CacheState {
     if (!isShared) this.#keepUnproven((one) => one !== family);
     if (!isShared) return this.#publish(poll, verdict, NO_LOST_PATH);
     this.firstHand = verdict;
-    this.#lastPoll = { family, poller };
-    this.#hasFailed = { ...this.#hasFailed, [family]: evaluation.kind === 'error' };
+    this.#lastFamily = family;
+    this.#lastPoller = poller;
+    const hasFailed = evaluation.kind === 'error';
+    if (hasFailed !== this.#hasFailed[family]) this.#hasFailed = { ...this.#hasFailed, [family]: hasFailed };
     return NO_EFFECT;
   }
 
@@ -228,7 +227,8 @@ export class TrackedCache implements CacheState {
     if (isOwn && replacesOwn === undefined) {
       this.#reportedErrorShare = null;
       if (!isShared) return NO_EFFECT;
-      return this.#publish({ ...this.#lastPoll, endMs }, this.firstHand ?? verdict, NO_LOST_PATH);
+      const poll = { family: this.#lastFamily, poller: this.#lastPoller, endMs };
+      return this.#publish(poll, this.firstHand ?? verdict, NO_LOST_PATH);
     }
     if (verdict.isAvailable && !this.acceptsPolls) this.#damping = null;
     else this.adoptHold(findingsOf(verdict.cause).hold ?? null);
@@ -317,7 +317,7 @@ export class TrackedCache implements CacheState {
       !isShared &&
       isFirst &&
       isPolledOver(this.monitored, other, protocol) &&
-      this.#judgedStartMs[other] === -Infinity
+      this.polls.judgedStartMs[other] === -Infinity
     );
   }
 
@@ -330,8 +330,8 @@ export class TrackedCache implements CacheState {
    * Two health polls in a row are never both outdated, so a cache whose health polls all hang still goes down.
    */
   #isOutdated(poll: ParsedPoll): boolean {
-    if (poll.poller === 'health' && this.#wasOutdated) return false;
-    return judgedBy(this) !== poll.poller && startMs(poll) < this.#judgedStartMs[poll.family];
+    if (poll.poller === 'health' && this.polls.wasOutdated) return false;
+    return judgedBy(this) !== poll.poller && startMs(poll) < this.polls.judgedStartMs[poll.family];
   }
 
   #publish(

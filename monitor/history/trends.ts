@@ -48,6 +48,8 @@ export class Trends implements TrendData {
   samples: readonly CacheSample[] = [];
   /** Increases with each change of the CDN-wide points. */
   revision = 0;
+  /** This monitor's latest point. Those in `points` may be inherited. */
+  #last: CdnPoint | null = null;
 
   addCdnPoint(
     caches: readonly CombinedCache[],
@@ -77,6 +79,16 @@ export class Trends implements TrendData {
       down,
       usableKbps,
     };
+    this.#add(point);
+  }
+
+  /** Adds the values of the last point again. */
+  repeatCdnPoint(timeMs: number): void {
+    if (this.#last !== null) this.#add({ ...this.#last, timeMs });
+  }
+
+  #add(point: CdnPoint): void {
+    this.#last = point;
     this.points = withNewest(this.points, point, HOURS);
     this.weekPoints = perStep([...this.weekPoints, point], WEEK, worst);
     this.revision++;

@@ -59,6 +59,10 @@ export class ErrorOutliers {
   #suspects: ReadonlyMap<CacheName, Suspect> = new Map();
   readonly #ejections = new WeakMap<CombinedCache, Ejection>();
   #reviews = 0;
+  #reviewedMs = Number.NEGATIVE_INFINITY;
+  /** What the last review has found. */
+  #hasEjections = false;
+  #unavailable: CombinedCache[] = [];
   #caches: readonly CombinedCache[] = [];
   #cachegroups: ReadonlyMap<CachegroupName, readonly CombinedCache[]> = new Map();
 
@@ -72,13 +76,26 @@ export class ErrorOutliers {
     return suspect?.isConfirmed ? suspect : null;
   }
 
-  /** Compares the caches of each cachegroup. `wallMs` is the same moment as `nowMs`, in ms since the epoch. */
-  review(caches: readonly CombinedCache[], nowMs: number, wallMs: number): void {
+  /**
+   * Compares the caches of each cachegroup. `wallMs` is the same moment as `nowMs`, in ms since the epoch.
+   *
+   * @param isDue as in `Recount`. Suspects and ejections are reviewed in any case.
+   */
+  review(caches: readonly CombinedCache[], nowMs: number, wallMs: number, isDue = true): void {
+    if (isDue || this.#hasEjections || this.#suspects.size > 0) this.#compare(caches, nowMs, wallMs);
+    // A cache without traffic cannot prove itself, so it starts afresh when it returns.
+    for (const { monitored } of this.#unavailable) this.#states.forgetErrors(monitored.name);
+  }
+
+  #compare(caches: readonly CombinedCache[], nowMs: number, wallMs: number): void {
     const isNew = caches !== this.#caches;
+    this.#hasEjections = false;
+    this.#unavailable = [];
     if (isNew) this.#cachegroups = reportedByCachegroup(caches);
     this.#caches = caches;
     // A snapshot may remove a suspect's whole cachegroup, so all suspects are found again.
-    const due = isNew ? this.#cachegroups : this.#dueCachegroups();
+    const due = isNew ? this.#cachegroups : this.#dueCachegroups(nowMs);
+    this.#reviewedMs = nowMs;
     const all = new Map(
       isNew ? [] : [...this.#suspects].filter(([, { cache }]) => !due.has(cachegroupOf(cache))),
     );
@@ -86,6 +103,8 @@ export class ErrorOutliers {
       const suspects = this.#suspectsIn(cachegroup, nowMs);
       for (const suspect of suspects) all.set(suspect.cache.monitored.name, suspect);
       const ejections = this.#ejectionsIn(cachegroup, nowMs, wallMs);
+      this.#hasEjections ||= ejections.length > 0;
+      for (const cache of cachegroup) if (!cache.isAvailable) this.#unavailable.push(cache);
       if (suspects.length > 0) this.#eject(suspects, ejections, cachegroup.length, wallMs);
       // An ejection needs a better cache to take the traffic.
       if (cachegroup.some(({ isAvailable, state }) => isAvailable || !isKnown(state))) continue;
@@ -97,9 +116,10 @@ export class ErrorOutliers {
   }
 
   /** Those with caches that this monitor polls are always due. */
-  #dueCachegroups(): ReadonlyMap<CachegroupName, readonly CombinedCache[]> {
+  #dueCachegroups(nowMs: number): ReadonlyMap<CachegroupName, readonly CombinedCache[]> {
     const { polledLocally } = this.#states;
     const turns = 1 + Math.floor((this.#caches.length - polledLocally.length) / MAX_OTHER_CACHES);
+    if (nowMs - this.#reviewedMs >= turns * REVIEW_MS) return this.#cachegroups;
     const [own, turn] = [new Set(polledLocally.map(cachegroupOf)), this.#reviews++ % turns];
     return new Map([...this.#cachegroups].filter(([name], at) => at % turns === turn || own.has(name)));
   }
@@ -122,8 +142,6 @@ export class ErrorOutliers {
   }
 
   #suspectsIn(cachegroup: readonly CombinedCache[], nowMs: number): readonly Suspect[] {
-    // A cache without traffic cannot prove itself, so it starts afresh when it returns.
-    for (const cache of cachegroup) if (!cache.isAvailable) this.#states.forgetErrors(cache.monitored.name);
     // Idle caches would lower the median, so that a broken origin singles out the busy ones.
     const measured = cachegroup
       .flatMap((cache) =>

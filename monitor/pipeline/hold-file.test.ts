@@ -27,9 +27,9 @@ it('a monitor without peers continues its hold after a restart', async (t) => {
   const { open, warnings } = setUp(t);
   const cdn = withHold();
   const before = cdn.run(1).status('a0');
-  await new ProtectionLoop(cdn.first.states, cdn.first.combined, open()).stop();
+  await new ProtectionLoop(cdn.first.states, cdn.first.combined, open(), () => 0).stop();
   const { states, combined } = cdn.restart(0);
-  const protectionLoop = new ProtectionLoop(states, combined, open());
+  const protectionLoop = new ProtectionLoop(states, combined, open(), () => 0);
   await protectionLoop.start();
   protectionLoop.restoreHolds();
   assert.deepEqual([cdn.run(2).down, cdn.status('a0'), warnings], [['a0'], before, []]);

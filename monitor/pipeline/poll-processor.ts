@@ -252,7 +252,7 @@ export class PollProcessor {
     const before = state.firstHand ?? state.verdict;
     if (states.record(poll)) notifyPeers();
     review?.polled(poll, responseOf(result));
-    this.#thresholds.review(states.polledLocally, result.monotonicMs);
+    this.#thresholds.review(states.polledLocally, result.monotonicMs, this.#intervalsMs.health);
     this.#firstFailures.review(state);
     if (state.undecidedFamily !== null) this.#pollAgain(state, durationMs);
     if (poll.poller === 'stat') {

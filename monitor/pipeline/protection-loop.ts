@@ -1,7 +1,9 @@
 import { monotonicNow } from '../../common/time.ts';
+import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import { ErrorOutliers, REVIEW_MS } from '../peers/error-outliers.ts';
+import { Recount } from '../peers/recount.ts';
 import type { HoldFile, Holds } from './hold-file.ts';
 
 /**
@@ -13,11 +15,15 @@ export class ProtectionLoop {
   readonly #states: CacheStates;
   readonly #combined: CombinedStates;
   readonly #file: HoldFile;
+  readonly #recount: Recount;
+  /** The caches that have had a hold, as of a `changeRevision`. */
+  #held: { readonly revision: number; readonly caches: readonly CacheState[] } | null = null;
   /** The holds from before the start, until this monitor has its own verdicts. */
   #stored: Holds = new Map();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(states: CacheStates, combined: CombinedStates, file: HoldFile) {
+  constructor(states: CacheStates, combined: CombinedStates, file: HoldFile, healthIntervalMs: () => number) {
+    this.#recount = new Recount({ states, combined, healthIntervalMs });
     this.outliers = new ErrorOutliers(states);
     this.#states = states;
     this.#combined = combined;
@@ -45,11 +51,15 @@ export class ProtectionLoop {
   #tick(): void {
     if (this.#states.isComplete) this.#stored = new Map();
     this.#combined.reviewMinimums(Date.now());
-    this.outliers.review(this.#combined.sorted, monotonicNow(), Date.now());
+    const nowMs = monotonicNow();
+    this.outliers.review(this.#combined.sorted, nowMs, Date.now(), this.#recount.isDue(nowMs));
     void this.#save();
   }
 
   async #save(): Promise<void> {
-    if (this.#states.isConfigured) await this.#file.save(this.#states.polledLocally);
+    const { isConfigured, changeRevision: revision, polledLocally } = this.#states;
+    if (revision !== this.#held?.revision)
+      this.#held = { revision, caches: polledLocally.filter(({ hold }) => hold !== null) };
+    if (isConfigured) await this.#file.save(this.#held.caches);
   }
 }

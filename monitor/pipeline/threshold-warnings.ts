@@ -23,9 +23,9 @@ export class ThresholdWarnings {
     this.#warn = warn;
   }
 
-  /** Does nothing unless a review is due. `nowMs` is on the monotonic clock. */
-  review(states: readonly CacheState[], nowMs: number): void {
-    if (nowMs - this.#reviewedMs < REVIEW_MS) return;
+  /** Does nothing unless a review is due, which takes at least one poll of each cache. `nowMs` is on the monotonic clock. */
+  review(states: readonly CacheState[], nowMs: number, intervalMs = 0): void {
+    if (nowMs - this.#reviewedMs < Math.max(REVIEW_MS, intervalMs)) return;
     this.#reviewedMs = nowMs;
     const before = this.#pending;
     this.#pending = new Map();

@@ -243,7 +243,8 @@ export class CachePoller {
       if (outcome.kind === 'answer' && outcome.body.length > SMALL_BYTES) this.#report(polled, result);
       else results.add(() => this.#report(polled, result));
     };
-    polled.connections ??= [];
+    // An array that grows would reserve 17 elements.
+    polled.connections ??= polled.target.probes.map(() => undefined);
     const connection = polled.connections[probeIndex] ?? this.#connect(polled, probe, options);
     polled.connections[probeIndex] = connection;
     connection.fetch(done);

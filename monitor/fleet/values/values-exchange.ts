@@ -47,6 +47,7 @@ export interface ValuesPlan {
   /** This monitor's site, or null without sites. */
   readonly site: string | null;
   readonly peerIntervalMs: number;
+  readonly healthIntervalMs: number;
 }
 
 /** The interval grows with the CDN, so the bytes per second do not: 25 s for 5,000 caches. */
@@ -282,7 +283,9 @@ export class ValuesExchange {
 
   #dueMs({ link, startedMs, watchedUntilMs }: Polled, nowMs: number): number {
     const usualMs = nowMs < watchedUntilMs ? this.#intervalMs : this.#idleIntervalMs;
-    const intervalMs = usualMs / (link.kind === 'member' ? MEMBER_SPEEDUP : 1);
+    // Without readers, it is enough to get each poll once.
+    const roundMs = nowMs < watchedUntilMs ? 0 : Math.min(usualMs, this.#plan?.healthIntervalMs ?? 0);
+    const intervalMs = link.kind === 'member' ? Math.max(usualMs / MEMBER_SPEEDUP, roundMs) : usualMs;
     // Monitors that start together have no values yet, so the first rounds are closer.
     const pauseMs = Math.min(intervalMs, (startedMs - (this.#startedMs ?? nowMs)) / 2);
     return startedMs + this.#options.pace().longer(Math.max(this.#shortestIntervalMs, pauseMs));

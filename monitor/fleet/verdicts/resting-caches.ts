@@ -4,8 +4,7 @@ import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { SharedTimes } from '../../health/cache-inputs.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
-import { HEALTHY } from '../../health/cause.ts';
-import { statusText } from '../../health/status-text.ts';
+import { AVAILABLE, statusText } from '../../health/status-text.ts';
 import type { Address, ObservedCache } from './address.ts';
 import { isAlike, isNewer, isRoutine, type Observation } from './observation.ts';
 import type { Records } from './records.ts';
@@ -14,10 +13,8 @@ import { type Runs, sizeOf } from './runs.ts';
 import { type OwnObservation, OwnSummary, ReceivedSummary, type Summary } from './summaries.ts';
 import { lateMs } from './timing.ts';
 
-const HEALTHY_TEXT = statusText({ cause: HEALTHY });
-
 /** Any other text might need a summary for each cache. */
-const fitsSummary = (one: Observation): boolean => isRoutine(one) && statusText(one.verdict) === HEALTHY_TEXT;
+const fitsSummary = (one: Observation): boolean => isRoutine(one) && statusText(one.verdict) === AVAILABLE;
 
 /** What a summary in a report changes. */
 export interface Renewal {

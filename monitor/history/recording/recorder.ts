@@ -4,16 +4,18 @@ import type { Usage } from '../../api/web-ui-routes.ts';
 import type { DistributedMode } from '../../fleet/distributed-mode.ts';
 import type { Peering } from '../../fleet/peering/peering.ts';
 import type { CombinedCache, CombinedStates } from '../../peers/combined-states.ts';
+import { type Counted, Recount } from '../../peers/recount.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import type { CacheValues } from '../cache-columns.ts';
 import { dateText } from '../causes/texts.ts';
 import { TimeWithoutVerdicts } from '../causes/without-verdicts.ts';
 import type { CdnHistory } from '../cdn-history.ts';
 import { CDN_STEP_MS, cacheStepMs } from '../trends.ts';
+import { MAX_STEP_MS } from '../watched-time.ts';
 
 export const TICK_MS = 1000;
 
-export interface RecorderSource {
+export interface RecorderSource extends Counted {
   readonly cdnHistory: CdnHistory;
   readonly combined: CombinedStates;
   readonly statistics: Statistics;
@@ -23,7 +25,6 @@ export interface RecorderSource {
     | null;
   readonly monitorName: () => string;
   readonly gateClosedReason: () => string | null;
-  readonly healthIntervalMs: () => number;
   readonly failedPolls: () => string | null;
   readonly valuesOf: (cache: CombinedCache) => CacheValues;
   readonly usage: () => Usage;
@@ -41,10 +42,13 @@ export class HistoryRecorder {
   /** The next count of unknown time, on the monotonic clock. */
   #unknownDueMs = 0;
   readonly #withoutVerdicts: TimeWithoutVerdicts;
+  readonly #recounts: Readonly<Record<'uptime' | 'cdn', Recount>>;
 
   constructor(source: RecorderSource, log: Log) {
     this.#source = source;
     this.#log = log;
+    // The uptime takes a longer step for a jump of the clock.
+    this.#recounts = { uptime: new Recount(source, MAX_STEP_MS - 2 * CDN_STEP_MS), cdn: new Recount(source) };
     this.#withoutVerdicts = new TimeWithoutVerdicts(
       (entry) =>
         source.cdnHistory.log.add({
@@ -70,6 +74,7 @@ export class HistoryRecorder {
     if (closed !== null || hasJumped) {
       cdnHistory.pause();
       this.#dueMs = null;
+      for (const recount of Object.values(this.#recounts)) recount.reset();
     } else this.#watch(nowMs, monotonicNowMs);
     this.#withoutVerdicts.record(closed ?? peering.quorumProblem(), nowMs, monotonicNowMs);
     if (closed === null || !this.#withoutVerdicts.isOngoing || monotonicNowMs < this.#unknownDueMs) return;
@@ -78,7 +83,7 @@ export class HistoryRecorder {
   }
 
   #watch(nowMs: number, monotonicNowMs: number): void {
-    const { cdnHistory, combined, groups, healthIntervalMs, valuesOf, usage } = this.#source;
+    const { cdnHistory, combined, healthIntervalMs, valuesOf, usage } = this.#source;
     this.#unknownDueMs = 0;
     // Traffic is a rate, so the first polls have none.
     const firstPointMs = monotonicNowMs + Math.min(CDN_STEP_MS, 2 * healthIntervalMs());
@@ -91,16 +96,27 @@ export class HistoryRecorder {
     };
     cdnHistory.watched.watch(nowMs);
     cdnHistory.recordServices(combined.deliveryServices, (id) => this.#whyDown(id), nowMs);
-    if (isDue('uptime', CDN_STEP_MS))
-      cdnHistory.recordUptime(
-        combined,
-        (cache) => (groups?.isUnknown(cache.monitored.name) ? null : valuesOf(cache)),
-        nowMs,
-      );
-    if (isDue('cdn', CDN_STEP_MS)) cdnHistory.trends.addCdnPoint(combined.sorted, usage(), nowMs);
+    if (isDue('uptime', CDN_STEP_MS) && this.#recounts.uptime.isDue(monotonicNowMs))
+      this.#recordUptime(nowMs);
+    if (isDue('cdn', CDN_STEP_MS)) {
+      if (this.#recounts.cdn.isDue(monotonicNowMs))
+        cdnHistory.trends.addCdnPoint(combined.sorted, usage(), nowMs);
+      else cdnHistory.trends.repeatCdnPoint(nowMs);
+    }
     if (!isDue('caches', cacheStepMs(combined.sorted.length))) return;
     cdnHistory.trends.addCachePoints(combined.sorted, valuesOf, nowMs);
     cdnHistory.expire(combined, nowMs);
+  }
+
+  #recordUptime(nowMs: number): void {
+    const { cdnHistory, combined, groups, valuesOf } = this.#source;
+    const knownValues = (cache: CombinedCache): CacheValues | null => {
+      if (!groups?.isUnknown(cache.monitored.name)) return valuesOf(cache);
+      // It may be confirmed again without a new verdict.
+      this.#recounts.uptime.reset();
+      return null;
+    };
+    cdnHistory.recordUptime(combined, knownValues, nowMs);
   }
 
   #whyDown(id: DeliveryServiceId): string {

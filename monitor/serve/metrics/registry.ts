@@ -2,12 +2,14 @@ import { readdir, stat } from 'node:fs/promises';
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { PollerName } from '../../health/parsed-poll.ts';
 import { isFamilyDown, lostFamily } from '../../peers/lost-family.ts';
+import type { Recount } from '../../peers/recount.ts';
 import type { PollCounters } from '../../poll/poll-counters.ts';
 import type { Reply } from '../http/reply.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import { marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
 import { bandwidthKbps, sharedValues } from '../totals.ts';
+import { type CacheCounts, countCaches } from './cache-counts.ts';
 import { CACHE_METRICS, METRICS, SITE_METRICS } from './definitions.ts';
 import { siteValues } from './sites.ts';
 import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText, withValues } from './text.ts';
@@ -18,6 +20,8 @@ export interface MetricsSource {
   readonly state: () => MonitorState;
   /** `metrics_per_cache`. */
   readonly perCache: () => boolean;
+  /** Without it, every request counts the caches. */
+  readonly recount?: Recount;
 }
 
 /**
@@ -38,6 +42,7 @@ export class MetricsRegistry {
   readonly #registry = processMetrics();
   #processValues: Promise<readonly CollectedMetric[]> = Promise.resolve([]);
   #sharedUntilMs = 0;
+  #counts: CacheCounts | null = null;
 
   constructor(source: MetricsSource) {
     this.#source = source;
@@ -77,7 +82,9 @@ export class MetricsRegistry {
 
   #withOwn(processValues: readonly CollectedMetric[]): readonly CollectedMetric[] {
     const state = this.#source.state();
-    const values = metricValues(state);
+    const isDue = this.#source.recount?.isDue(performance.now()) ?? true;
+    if (isDue || this.#counts === null) this.#counts = countCaches(state);
+    const values = metricValues(state, this.#counts);
     const { caches, isAvailable, groups } = state;
     const ofSite = groups?.site && siteValues(groups.site, groups.groups);
     return [
@@ -129,7 +136,7 @@ export function monitorState(
     isAvailable: ({ monitored }) => combined.get(monitored.name)?.isAvailable ?? false,
     isFamilyDown: ({ monitored }, family) =>
       isFamilyDown(combined.get(monitored.name), family, monitor.cachePollingProtocol),
-    lostFamily: lostFamily(states.sorted, combined, monitor.cachePollingProtocol),
+    lostFamily: () => lostFamily(states.sorted, combined, monitor.cachePollingProtocol),
     isOverridden: ({ monitored }) => combined.get(monitored.name)?.isOverridden ?? false,
     marksOf: (state) => marksOf(served, state),
     recentChanges: ({ monitored }) => combined.get(monitored.name)?.recentChanges(nowMs) ?? 0,
@@ -138,8 +145,8 @@ export function monitorState(
     quorum: peering.quorumProblem() === null,
     quorumMinimum: Math.max(0, monitor.peerOptimisticQuorumMin),
     deliveryServices: combined.deliveryServices,
-    bandwidthKbps: monitor.statPolling ? traffic.totalKbps : Number(bandwidthKbps(states.sorted)),
-    capacityKbps: sharedValues(served).capacityKbps(),
+    bandwidthKbps: () => (monitor.statPolling ? traffic.totalKbps : Number(bandwidthKbps(states.sorted))),
+    capacityKbps: sharedValues(served).capacityKbps,
     answers: requestCounters.routes,
     peerTraffic: requestCounters.peers.collect(),
     polls: new Map(pollers.map((poller) => [poller, pollCounters[poller]])),

@@ -3,7 +3,6 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { SiteStatus } from '../../../common/sites/site-status.ts';
 import type { TrafficOpsStatus } from '../../../common/snapshot/feed/feed.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
-import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
 import { type PollerName, wholeMs } from '../../health/parsed-poll.ts';
@@ -15,28 +14,10 @@ import { currentVitals } from '../cache-statuses.ts';
 import type { Traffic } from '../http/peer-traffic.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
-import { findLostPaths } from '../lost-paths.ts';
-import { type MarksOf, roundedShare } from '../protection-marks.ts';
-import {
-  assignedServices,
-  byLinkSpeed,
-  byLowestLimit,
-  type CachegroupLoad,
-  type CachegroupSums,
-  cachegroupLoads,
-  cachegroupSums,
-  countFailures,
-  highestByCachegroup,
-} from './aggregates.ts';
-import {
-  type CacheMetricName,
-  FLAPPING_CHANGES,
-  MAX_NAMED_CACHES,
-  MAX_NAMED_DOWN,
-  MAX_NAMED_SERVICES,
-  type MetricName,
-} from './definitions.ts';
-import { protectionValues } from './protection.ts';
+import { roundedShare } from '../protection-marks.ts';
+import { assignedServices, countFailures } from './aggregates.ts';
+import { type CountedCaches, countCaches, expirySeconds, serviceSeconds } from './cache-counts.ts';
+import { type CacheMetricName, MAX_NAMED_SERVICES, type MetricName } from './definitions.ts';
 import { flag, type MetricValue, one } from './text.ts';
 
 /** The state behind the metrics of distributed mode. */
@@ -61,7 +42,7 @@ export interface GroupState {
 }
 
 /** The state of the monitor at the time of a scrape. */
-export interface MonitorState {
+export interface MonitorState extends CountedCaches {
   /** ms since the epoch. */
   readonly nowMs: number;
   readonly identity: Identity;
@@ -75,17 +56,6 @@ export interface MonitorState {
   readonly isDiskFailing?: boolean;
   /** From `OwnCertificates`. Default: none. */
   readonly certificateExpiries?: readonly MetricValue[];
-  /** All caches with a state. */
-  readonly caches: readonly CacheState[];
-  /** Returns the verdict in CrStates. */
-  readonly isAvailable: (cache: CacheState) => boolean;
-  readonly isFamilyDown: (cache: CacheState, family: Family) => boolean;
-  /** The IP family over which all available caches of this monitor are down. Default: none. */
-  readonly lostFamily?: Family | null;
-  readonly isOverridden: (cache: CacheState) => boolean;
-  readonly marksOf: MarksOf;
-  /** Returns the number of its availability changes in CrStates in the last 15 minutes. Default: 0. */
-  readonly recentChanges?: (cache: CacheState) => number;
   readonly peers: readonly PeerState<string>[];
   /** Null in legacy mode, and before the first assignment. */
   readonly groups: GroupState | null;
@@ -94,8 +64,6 @@ export interface MonitorState {
   /** 0 if no quorum is required. */
   readonly quorumMinimum: number;
   readonly deliveryServices: Pick<DeliveryServiceAvailability, 'sorted' | 'isAvailable'>;
-  readonly bandwidthKbps: number;
-  readonly capacityKbps: number;
   /** Route path → status → count. */
   readonly answers: RequestCounters['routes'];
   /** Keyed by route. */
@@ -116,24 +84,12 @@ export interface MonitorState {
 export type MetricValues = Readonly<Record<MetricName, Iterable<MetricValue>>>;
 
 /** Returns the values of all metrics in `METRICS`. They can be iterated only once. */
-export function metricValues(monitor: MonitorState): MetricValues {
+export function metricValues(monitor: MonitorState, counts = countCaches(monitor)): MetricValues {
   const { groups, identity, peers, polls, snapshot, trafficOps, nowMs } = monitor;
   const others = groups?.groups.filter(({ own }) => !own) ?? [];
   const assigned = assignedServices(monitor.caches);
-  const sumsOf = cachegroupSums(
-    monitor.caches,
-    monitor.isAvailable,
-    monitor.isOverridden,
-    monitor.isFamilyDown,
-  );
-  const lostPaths = findLostPaths(monitor.caches);
-  const cachegroups = [...sumsOf];
   // Leave out poll metrics of other groups' cachegroups. With many groups, they would be most of the output.
-  const isPolledHere = (cachegroup: string): boolean => (sumsOf.get(cachegroup)?.direct ?? 0) > 0;
-  const perCachegroup = (value: (sums: CachegroupSums) => number): MetricValue[] =>
-    cachegroups.map(([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
-  const total = (value: (sums: CachegroupSums) => number): MetricValue[] =>
-    one(cachegroups.reduce((sum, [, sums]) => sum + value(sums), 0));
+  const isPolledHere = (cachegroup: string): boolean => (counts.sumsOf.get(cachegroup)?.direct ?? 0) > 0;
   const perPoller = (values: (counters: PollCounters, poller: PollerName) => MetricValue[]): MetricValue[] =>
     [...polls].flatMap(([poller, counters]) => values(counters, poller));
   const { acceptedAt } = trafficOps;
@@ -145,24 +101,6 @@ export function metricValues(monitor: MonitorState): MetricValues {
     (id) => assigned.has(id) && !services.isAvailable(id),
     MAX_NAMED_SERVICES,
   );
-  const changesOf = (cache: CacheState): number => monitor.recentChanges?.(cache) ?? 0;
-  const flapping = countFailures(
-    monitor.caches,
-    (cache) => cache.monitored.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
-    MAX_NAMED_CACHES,
-  );
-  const down = countFailures(
-    monitor.caches,
-    (cache) => cache.monitored.status === 'REPORTED' && !monitor.isAvailable(cache),
-    MAX_NAMED_DOWN,
-  );
-  const slowest = highestByCachegroup(monitor.caches, serviceSeconds);
-  const firstToExpire = highestByCachegroup(
-    monitor.caches,
-    (cache) => -(expirySeconds(cache) ?? Number.POSITIVE_INFINITY),
-  );
-  const links = cachegroupLoads(monitor.caches, monitor.isAvailable, byLinkSpeed);
-  const limits = cachegroupLoads(monitor.caches, monitor.isAvailable, byLowestLimit);
   return {
     tm_build_info: one(1, {
       version: identity.version,
@@ -181,41 +119,7 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_disk_write_failing: flag(monitor.isDiskFailing === true),
     tm_certificate_expiry_timestamp_seconds: monitor.certificateExpiries ?? [],
 
-    tm_cachegroup_caches: perCachegroup(({ caches }) => caches),
-    tm_cachegroup_caches_available: perCachegroup(({ available }) => available),
-    tm_cachegroup_caches_down: perCachegroup(({ down }) => down),
-    tm_down_cache: down.named.flatMap((cache) => one(1, namesOf(cache))),
-    tm_cachegroup_caches_path_lost: lostPaths.flatMap(({ cachegroup, upFrom, caches }) =>
-      one(caches, { cachegroup, up_from: upFrom }),
-    ),
-    tm_cachegroup_caches_family_down: cachegroups.flatMap(([cachegroup, { familyDown }]) =>
-      Object.entries(familyDown).flatMap(([family, caches]) =>
-        caches === 0 ? [] : one(caches, { cachegroup, family }),
-      ),
-    ),
-    tm_ip_family_lost: (['ipv4', 'ipv6'] as const).flatMap((family) =>
-      one(Number(monitor.lostFamily === family), { family }),
-    ),
-    tm_cachegroup_bandwidth_kbps: perCachegroup(({ kbps }) => kbps),
-    tm_cachegroup_bandwidth_capacity_kbps: perCachegroup(({ capacityKbps }) => capacityKbps),
-    tm_cachegroup_measured_ratio: perCachegroup(({ measured, polled }) => measured / Math.max(1, polled)),
-    tm_cachegroup_demand_kbps: loadValues(links, 'demandKbps'),
-    tm_cachegroup_usable_capacity_kbps: loadValues(links, 'usableKbps'),
-    tm_cachegroup_traffic_kbps: loadValues(limits, 'demandKbps'),
-    tm_cachegroup_traffic_limit_kbps: loadValues(limits, 'usableKbps'),
-    tm_cachegroup_service_duration_max_seconds: slowest.flatMap((cache) =>
-      one(serviceSeconds(cache) ?? 0, { cachegroup: cache.monitored.server.cachegroup }),
-    ),
-    tm_cachegroup_certificate_expiry_timestamp_seconds: firstToExpire.flatMap((cache) =>
-      one(expirySeconds(cache) ?? 0, namesOf(cache)),
-    ),
-    tm_caches_flapping: one(flapping.count),
-    tm_flapping_cache_changes: flapping.named.flatMap((cache) => one(changesOf(cache), namesOf(cache))),
-    ...protectionValues(monitor.caches, monitor.marksOf),
-    tm_caches_unpolled: total(({ unknown }) => unknown),
-    tm_caches_polled_here: total(({ direct }) => direct),
-
-    tm_caches_overridden: total(({ overridden }) => overridden),
+    ...counts.values,
 
     tm_peers: one(peers.length),
     tm_peers_available: one(peers.filter(({ isAvailable }) => isAvailable).length),
@@ -231,7 +135,7 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_assignment_refused: groups === null ? [] : flag(groups.isRefused),
     tm_caches_leaving: groups === null ? [] : one(groups.leaving),
     tm_handovers: groups === null ? [] : one(groups.handovers),
-    tm_cachegroups_unassigned: groups === null ? [] : one(unassigned(groups, cachegroups)),
+    tm_cachegroups_unassigned: groups === null ? [] : one(unassigned(groups, counts.sumsOf.keys())),
     tm_cut_off: groups === null ? [] : flag(groups.isCutOff),
     tm_group_cachegroups: (groups?.groups ?? []).flatMap((group) =>
       one(group.cachegroups.length, { group: group.name }),
@@ -260,8 +164,6 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_delivery_services_available: one(services.sorted.filter((id) => services.isAvailable(id)).length),
     tm_delivery_services_down: one(servicesDown.count),
     tm_delivery_service_down: servicesDown.named.flatMap((id) => one(1, { delivery_service: id })),
-    tm_bandwidth_kbps: one(monitor.bandwidthKbps),
-    tm_bandwidth_capacity_kbps: one(monitor.capacityKbps),
 
     tm_requests_total: [...monitor.answers].flatMap(([route, codes]) =>
       [...codes].flatMap(([code, count]) => one(count, { route, code: String(code) })),
@@ -301,28 +203,14 @@ export function metricValues(monitor: MonitorState): MetricValues {
   };
 }
 
-const namesOf = ({ monitored }: CacheState) => ({
-  cache: monitored.name,
-  cachegroup: monitored.server.cachegroup,
-});
-
-const serviceSeconds = ({ polls: { health } }: CacheState): number | null =>
-  health.isAnswering && health.serviceMs !== undefined ? health.serviceMs / 1000 : null;
-
-const expirySeconds = ({ polls: { health } }: CacheState): number | null =>
-  health.certificateEndMs === undefined ? null : health.certificateEndMs / 1000;
-
 const measuredVitals = (cache: CacheState) => (cache.monitored.hasNoPayload ? null : currentVitals(cache));
-
-const loadValues = (loads: ReadonlyMap<string, CachegroupLoad>, part: keyof CachegroupLoad): MetricValue[] =>
-  [...loads].map(([cachegroup, load]) => ({ labels: { cachegroup }, value: load[part] }));
 
 /** Never negative, even if the clock is set back. */
 const ageSeconds = (nowMs: number, thenMs: number): number => Math.max(0, nowMs - thenMs) / 1000;
 
 /** Counts the cachegroups that belong to no group. */
-function unassigned({ groups }: GroupState, cachegroups: readonly (readonly [string, unknown])[]): number {
-  const left = new Set(cachegroups.map(([name]) => name));
+function unassigned({ groups }: GroupState, cachegroups: Iterable<string>): number {
+  const left = new Set(cachegroups);
   for (const group of groups) for (const name of group.cachegroups) left.delete(name);
   return left.size;
 }

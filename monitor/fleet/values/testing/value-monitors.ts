@@ -58,7 +58,12 @@ export class ValueMonitors {
         failovers: [],
       };
       links.apply(groups, document.group);
-      exchange.apply({ document, site: null, peerIntervalMs: PEER_INTERVAL_MS });
+      exchange.apply({
+        document,
+        site: null,
+        peerIntervalMs: PEER_INTERVAL_MS,
+        healthIntervalMs: PEER_INTERVAL_MS,
+      });
     }
     return all;
   }
