@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { allowFarAddresses } from '../common/http/connections.ts';
 import { messageOf, stackOf } from '../common/log.ts';
 import { handleHelpAndVersion, type Program, readBuildInfo, startedAs } from '../common/program-info.ts';
@@ -48,6 +49,8 @@ async function main(args: readonly string[]): Promise<void> {
   if (handleHelpAndVersion(OPERATOR, args)) return;
   if (args.length > 0)
     throw new Error(`unknown argument ${args[0]}; usage: ${startedAs(OPERATOR)}, without arguments`);
+  // By default, V8's young generation grows to 100 MB and stays that large.
+  setFlagsFromString('--semi-space-growth-factor=1');
   // These load the Kubernetes client and typebox, which takes a second.
   const { findCluster } = await import('./kube/kube-config.ts');
   const { Operator } = await import('./operator.ts');
