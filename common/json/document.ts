@@ -1,5 +1,5 @@
 import { messageOf } from '../log.ts';
-import { finish } from '../work.ts';
+import { finish, type Work } from '../work.ts';
 import { type LargeJsonOptions, PART_BYTES, parseLargeJson } from './large-json.ts';
 import { Tokenizer } from './tokenizer.ts';
 
@@ -40,12 +40,16 @@ export function parseJson(text: string): unknown {
  *
  * @throws JsonDocumentError if the document is not an object, or is truncated
  */
-export function topLevelValue(document: Buffer, wanted: string): Buffer | undefined {
+export const topLevelValue = (document: Buffer, wanted: string): Buffer | undefined =>
+  finish(findTopLevelValue(document, wanted));
+
+/** Like `topLevelValue`, but in steps. */
+export function* findTopLevelValue(document: Buffer, wanted: string): Work<Buffer | undefined> {
   const tokens = new Tokenizer(document);
   let found: Buffer | undefined;
   for (let key = tokens.firstKey(); key !== null; key = tokens.nextKey()) {
     const start = tokens.at;
-    tokens.skipValue();
+    yield* tokens.skipValueInSteps();
     if (key.toLowerCase() === wanted.toLowerCase()) found = document.subarray(start, tokens.at);
   }
   if (tokens.peek() !== undefined) throw tokens.error('the end');

@@ -95,11 +95,17 @@ export class Tokenizer {
 
   skipValue(): void {
     const first = this.peek();
+    if (first === OPEN_OBJECT || first === OPEN_ARRAY) finish(this.skipValueInSteps());
+    else this.skipScalar();
+  }
+
+  *skipValueInSteps(): Work {
+    const first = this.peek();
     if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) {
       this.skipScalar();
       return;
     }
-    if (finish(this.skipNested())) return;
+    if (yield* this.skipNested()) return;
     throw this.error(this.#stringStart < 0 ? 'the end of an object or array' : 'the end of a string');
   }
 

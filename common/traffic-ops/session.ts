@@ -1,6 +1,7 @@
 import { CookieJar } from 'tough-cookie';
-import { topLevelValue } from '../json/document.ts';
+import { findTopLevelValue } from '../json/document.ts';
 import { messageOf } from '../log.ts';
+import { Slicer } from '../slicer.ts';
 import { splitUrl, withoutCredentials, withoutCredentialsInText } from '../url-credentials.ts';
 import { retryAfterMs } from './backoff.ts';
 import { type ClientCertificate, refusalReason } from './client-certificate.ts';
@@ -228,7 +229,7 @@ export class TrafficOpsSession {
     let bytes: Buffer | undefined;
     let reason = 'it has no "response"';
     try {
-      bytes = topLevelValue(answer.body, 'response');
+      bytes = await new Slicer().run(findTopLevelValue(answer.body, 'response'));
     } catch (error) {
       reason = messageOf(error);
     }
