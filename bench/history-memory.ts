@@ -36,7 +36,7 @@ export async function measureHistory(cdn: string, names: readonly string[], file
       cache.isAvailable = isAvailable;
       cache.agreed = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause };
       cache.isDisputed = !isAvailable;
-      cache.markChange(timeMs, false);
+      cache.markChange({ timeMs, isLonger: false });
       history?.cacheChanged(cache, [], timeMs);
     }
   };

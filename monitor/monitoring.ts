@@ -83,6 +83,8 @@ export class Monitoring implements MonitorParts {
   /** The latest snapshot received. In distributed mode it is applied only once an assignment exists. */
   #latest: ReceivedSnapshot | null = null;
   #warned: ReadonlySet<string> = new Set();
+  /** The operator asks for it every few seconds. */
+  #lost: { readonly revision: number; readonly family: Family | null } = { revision: 0, family: null };
   #isStopped = false;
 
   constructor(context: MonitorContext, options: MonitoringOptions) {
@@ -187,11 +189,12 @@ export class Monitoring implements MonitorParts {
 
   /** Returns the IP family over which all available caches of this monitor are down, or null. */
   lostFamily(): Family | null {
-    return lostFamily(
-      this.states.polledLocally,
-      this.combined,
-      this.#context.settings().monitor.cachePollingProtocol,
-    );
+    const { states, combined } = this;
+    const revision = states.changeRevision + combined.revision;
+    const protocol = this.#context.settings().monitor.cachePollingProtocol;
+    if (revision !== this.#lost.revision)
+      this.#lost = { revision, family: lostFamily(states.polledLocally, combined, protocol) };
+    return this.#lost.family;
   }
 
   /** Returns which group polls what, for `/api/monitor-groups`. */

@@ -72,7 +72,7 @@ export class Serving {
         }),
       }),
       perCache: () => served.settings().monitor.metricsPerCache,
-      recount: new Recount(served),
+      recount: new Recount(served, served.healthIntervalMs),
     });
     const statsd: StatsdOptions = {
       collect: () => metrics.collect(),

@@ -27,11 +27,10 @@ export function collectionFlags(
   return flags;
 }
 
-/** Tunes the garbage collector and the compiler at startup. */
-export function tuneV8(hasStatistics: boolean): void {
-  for (const flag of collectionFlags(GROWTH_PERCENT[hasStatistics ? 'withStatistics' : 'small'], process))
+/** Tunes the garbage collector and the compiler. Call it before the program loads, which would grow the heap for good. */
+export function startSmall(): void {
+  for (const flag of [...collectionFlags(GROWTH_PERCENT.small, process), ...sizeFlags('small', process)])
     setFlagsFromString(flag);
-  if (!hasStatistics) for (const flag of sizeFlags('small', process)) setFlagsFromString(flag);
 }
 
 /**
@@ -73,5 +72,5 @@ export function scheduleGc(): void {
   const { gc } = globalThis;
   if (gc === undefined) return;
   clearTimeout(timer);
-  timer = setTimeout(() => gc(), SETTLE_MS).unref();
+  timer = setTimeout(() => gc({ type: 'major', flavor: 'last-resort' }), SETTLE_MS).unref();
 }

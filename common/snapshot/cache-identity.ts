@@ -21,7 +21,8 @@ export const endpointOf = (server: CacheServer): string => `${addressesOf(server
 
 /** Returns the IP families in which a cache has a new address or port. */
 export function movedFamilies(before: CacheServer, now: CacheServer): readonly Family[] {
-  const hasSamePorts = before === now || portsOf(before) === portsOf(now);
+  if (before === now) return NONE;
+  const hasSamePorts = portsOf(before) === portsOf(now);
   if (hasSamePorts && hasSameAddressList(before, now)) return NONE;
   const [old, addresses] = [findServiceAddresses(before), findServiceAddresses(now)];
   return FAMILIES.filter((one) => addresses[one] !== null && (!hasSamePorts || addresses[one] !== old[one]));

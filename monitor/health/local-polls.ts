@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { getOrCreate } from '../../common/maps.ts';
 import type { Mutable } from '../../common/mutable.ts';
 import type { Threshold } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
@@ -82,6 +83,12 @@ export interface PollSummary {
 
 /** The rate error allowed for verdicts: a fifth of the headroom that the usual threshold leaves a full cache. */
 const MAX_HEALTH_RATE_ERROR = 1 / 24;
+
+/** Each cache keeps its averaging, so they share one for each number of polls. */
+const averagings = new Map<number, Averaging>();
+
+const healthAveraging = (polls: number): Averaging =>
+  getOrCreate(averagings, polls, () => ({ polls, error: MAX_HEALTH_RATE_ERROR }));
 
 /** Published statistics follow the traffic closely, as in the Go monitor, at the cost of precision. */
 const STAT_AVERAGING: Averaging = { polls: 1, error: 1 / 3 };
@@ -202,8 +209,7 @@ export class LocalPolls implements PollResults {
       dateMs,
       isExtra: followsClose,
     };
-    const averaging =
-      poller === 'stat' ? STAT_AVERAGING : { polls: cache.historyPolls, error: MAX_HEALTH_RATE_ERROR };
+    const averaging = poller === 'stat' ? STAT_AVERAGING : healthAveraging(cache.historyPolls);
     let vitals = computeVitals(sample, timing, cache.monitoredInterfaces, before.vitals, averaging);
     if (poller === 'health' && cache.computedThresholds.some(needsLongerLoad)) {
       const [, five, fifteen] = sample.loadAverages;

@@ -71,11 +71,11 @@ export class CombinedCache {
   }
 
   /** Records a change of availability, or the first verdict. */
-  markChange(timeMs: number, isFirst: boolean): void {
-    this.since = { timeMs, isLonger: isFirst };
-    if (isFirst) return;
+  markChange(since: Since): void {
+    this.since = since;
+    if (since.isLonger) return;
     this.changes++;
-    this.#changeTimes = this.#changeTimes.slice(1 - MAX_RECENT_CHANGES).concat(timeMs);
+    this.#changeTimes = this.#changeTimes.slice(1 - MAX_RECENT_CHANGES).concat(since.timeMs);
   }
 }
 
@@ -205,13 +205,15 @@ export class CombinedStates {
   #update(caches: readonly CombinedCache[], timeMs: number): readonly CombinedCache[] {
     const changed = new Set(caches.filter((cache) => this.#combine(cache, timeMs)));
     const crossing = this.#minimums.update(caches, timeMs);
+    // One report brings the first verdicts on thousands of caches.
+    const first = { timeMs, isLonger: true };
     return [...caches, ...crossing].filter((cache) => {
       const wasAvailable = cache.isAvailable;
       const hasChanged = this.#keep(cache, timeMs) || changed.has(cache);
       changed.delete(cache);
       cache.isAvailable = cache.kept !== null || cache.agreed?.isAvailable === true;
       if (cache.agreed !== null && (cache.since === null || cache.isAvailable !== wasAvailable))
-        cache.markChange(timeMs, cache.since === null);
+        cache.markChange(cache.since === null ? first : { timeMs, isLonger: false });
       if (hasChanged) this.#onChange?.(cache, timeMs);
       return cache.isAvailable !== wasAvailable;
     });

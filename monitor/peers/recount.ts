@@ -7,32 +7,32 @@ const FREQUENT_MS = 15_000;
 /** A regular step may come this much early. */
 const TOLERANCE_MS = 1000;
 
-export interface Counted {
+interface Counted {
   readonly states: Pick<CacheStates, 'changeRevision'>;
   readonly combined: Pick<CombinedStates, 'revision'>;
-  readonly healthIntervalMs: () => number;
 }
 
 /**
  * Decides when a regular step has to go through all caches again: after a verdict has changed, and otherwise once all
- * have been polled again. So its cost follows the polls, and not the number of caches.
+ * have new measurements. So its cost follows the polls, and not the number of caches.
  */
 export class Recount {
   readonly #counted: Counted;
-  readonly #maxPauseMs: number;
+  readonly #roundMs: () => number;
   #revision = Number.NaN;
   #countedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(counted: Counted, maxPauseMs = Number.POSITIVE_INFINITY) {
+  /** @param roundMs returns the time in which all caches get new measurements */
+  constructor(counted: Counted, roundMs: () => number) {
     this.#counted = counted;
-    this.#maxPauseMs = maxPauseMs;
+    this.#roundMs = roundMs;
   }
 
   /** Returns true if the caller has to count now. `nowMs` is on the monotonic clock. */
   isDue(nowMs: number): boolean {
-    const { states, combined, healthIntervalMs } = this.#counted;
+    const { states, combined } = this.#counted;
     const revision = states.changeRevision + combined.revision;
-    const pauseMs = Math.min(healthIntervalMs(), this.#maxPauseMs);
+    const pauseMs = this.#roundMs();
     const hasChanged = revision !== this.#revision;
     if (!hasChanged && pauseMs > FREQUENT_MS && nowMs < this.#countedMs + pauseMs - TOLERANCE_MS)
       return false;

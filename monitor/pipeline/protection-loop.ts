@@ -23,7 +23,7 @@ export class ProtectionLoop {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(states: CacheStates, combined: CombinedStates, file: HoldFile, healthIntervalMs: () => number) {
-    this.#recount = new Recount({ states, combined, healthIntervalMs });
+    this.#recount = new Recount({ states, combined }, healthIntervalMs);
     this.outliers = new ErrorOutliers(states);
     this.#states = states;
     this.#combined = combined;

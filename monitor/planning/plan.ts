@@ -66,7 +66,11 @@ export function planMonitoring(input: PlanInput): Plan {
       pollIntervalMs: parameters.healthIntervalMs,
       quorumMin: settings.peerOptimisticQuorumMin,
     },
-    groups: groups && { ...groups, verdicts: planVerdicts(groups, caches, targets, hostFamilies) },
+    groups: groups && {
+      ...groups,
+      ownership: { ...groups.ownership, monitoredCaches },
+      verdicts: planVerdicts(groups, caches, targets, hostFamilies),
+    },
     warnings: [
       ...warnings,
       ...parameters.warnings,

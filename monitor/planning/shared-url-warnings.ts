@@ -20,6 +20,7 @@ export function sharedUrlWarnings(
   { caches, profiles }: MonitoringConfig,
   targets: readonly PollTarget[],
 ): readonly Warning[] {
+  if ([...profiles.values()].every(sendsOwnHost) && haveOwnNames(targets)) return [];
   const firstCaches = new Map<string, CacheName>();
   const findings = new Map<string, Finding>();
   for (const { cache, fqdn, probes } of targets) {
@@ -40,6 +41,14 @@ export function sharedUrlWarnings(
   }
   return Array.from(findings.values(), warningOf);
 }
+
+/** These two are a fast path for the usual case, in which the `Host` header alone tells all requests apart. */
+const sendsOwnHost = ({ pollingUrl, service }: Profile): boolean =>
+  service?.host === undefined &&
+  [pollingUrl, service?.url].every((url) => !url || url.includes('${hostname}'));
+
+const haveOwnNames = (targets: readonly PollTarget[]): boolean =>
+  new Set(targets.map(({ fqdn }) => withoutFinalDot(fqdn.toLowerCase()))).size === targets.length;
 
 function requestsOf(probe: Probe, profile: Profile, fqdn: string): readonly Request[] {
   const payload =
@@ -62,7 +71,8 @@ function requestOf(parameter: Request['parameter'], template: string, url: strin
 }
 
 /** Takes a URL, or a host with or without a port. */
-const withoutFinalDot = (text: string): string => text.replace(/^((?:\w+:\/\/)?[\w.-]+)\.(?=[:/?#]|$)/, '$1');
+const withoutFinalDot = (text: string): string =>
+  /\.([:/?#]|$)/.test(text) ? text.replace(/^((?:\w+:\/\/)?[\w.-]+)\.(?=[:/?#]|$)/, '$1') : text;
 
 function warningOf({ parameter, hasPlaceholder, profile, names }: Finding): Warning {
   const scope = `this applies to ${counted([...names].sort())}`;

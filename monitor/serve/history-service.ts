@@ -44,6 +44,9 @@ export class HistoryService {
       failedPolls: () => failedPolls(served.states.sorted),
       valuesOf: ({ state }) => shownValues(served, state),
       usage: () => usageOf(served),
+      // Statistics bring the traffic of all caches with every stat interval.
+      valuesIntervalMs: () =>
+        served.settings().monitor.statPolling ? 0 : (served.groups?.values.othersIntervalMs ?? 0),
     };
     const recorder = new HistoryRecorder(source, log);
     const tick = async (): Promise<void> => {

@@ -163,6 +163,12 @@ export class ValuesExchange {
     return plan && { monitor: this.#options.self, group: plan.document.group, site: plan.site };
   }
 
+  /** About the time in which the values of all caches that others poll are replaced, while clients read them. */
+  get othersIntervalMs(): number {
+    const { sorted, polledLocally } = this.#options.states;
+    return INTERVAL_MS_PER_CACHE * (sorted.length - polledLocally.length);
+  }
+
   /** Returns the values that other monitors report for a cache. */
   of(cache: CacheName): CacheValues {
     return this.#received.valuesOf(cache, this.#oldestMs);
@@ -327,7 +333,8 @@ export class ValuesExchange {
       const query = `${valuesQuery(link, isDeveloperMonitor)}${idle}&known=${encodeURIComponent(known?.hash ?? '')}`;
       const limits = { timeoutMs: TIMEOUT_MS + states.sorted.length, maxBytes: MAX_BYTES };
       const body = await links.client.json(`${url}${VALUES_ROUTE}?${query}`, limits);
-      const { names, rows } = readValues(body, this.#plan?.document.cdn ?? '', known, sentMs);
+      const ownName = (name: CacheName): CacheName => states.get(name)?.monitored.name ?? name;
+      const { names, rows } = readValues(body, this.#plan?.document.cdn ?? '', known, sentMs, ownName);
       this.#failures.delete(url);
       links.missing.delete(url, VALUES_ROUTE);
       if (rows.length > 0) polled.names = names;

@@ -74,6 +74,7 @@ export function writeValues(
 
 /**
  * @param sentMs the time of the request. Ages count from it, so a slow link never makes values look newer.
+ * @param ownName returns this monitor's copy of a name, so that it holds no second one
  * @throws Unreadable
  */
 export function readValues(
@@ -81,11 +82,13 @@ export function readValues(
   cdn: string,
   known: Names | null,
   sentMs: number,
+  ownName = (name: CacheName) => name,
 ): { readonly names: Names; readonly rows: readonly ValuesRow[] } {
   const document = readCopy(cacheValues, body);
   const { hash, columns } = document;
   if (document.cdn !== cdn) throw new Unreadable(`it monitors CDN "${document.cdn}", not "${cdn}"`);
-  const caches = document.caches?.map(cacheName) ?? (hash === known?.hash ? known.caches : null);
+  const caches =
+    document.caches?.map((name) => ownName(cacheName(name))) ?? (hash === known?.hash ? known.caches : null);
   if (caches === null) throw new Unreadable('the response lacks the names of the caches');
   if (Object.values(columns).some((values) => values !== undefined && values.length !== caches.length))
     throw new Unreadable('a column does not have one value per cache');

@@ -9,13 +9,20 @@ import type { Knowledge } from './knowledge.ts';
 import type { ExtraPollResult, SentProbe } from './messages.ts';
 import { isAnswer } from './observation.ts';
 import { cachegroupOf, isFailingOn, pathKey } from './paths.ts';
-import { NEVER, networkToleranceMs, PROBE_INTERVAL_MS } from './timing.ts';
+import { calmProbeMs, NEVER, networkToleranceMs, PROBE_INTERVAL_MS } from './timing.ts';
 import type { ProbeTarget } from './verdicts-config.ts';
 
 /** A failing address whose cachegroup should be probed. A probe from before `sinceMs` is too old. */
 export interface WantedProbe {
   readonly address: Address;
   readonly sinceMs: number;
+}
+
+interface ProbedPath {
+  readonly key: string;
+  readonly cachegroup: CachegroupName;
+  readonly family: Family;
+  readonly members: readonly ObservedCache[];
 }
 
 const ANY = Symbol('any other cachegroup');
@@ -45,7 +52,7 @@ export class Probes {
   readonly #testedMs = new Map<Scope, number>();
   /** Each path goes through its caches in turn, so that one with a firewall cannot get all the probes. */
   readonly #nextIndexes = new Map<string, number>();
-  #targets: readonly { key: string; family: Family; members: readonly ObservedCache[] }[] = [];
+  #targets: readonly ProbedPath[] = [];
   #turn: number;
   /** `#probeAny` tries the caches in turn. It stays with one that answers, or a 503 would come and go. */
   #anyTurn: number;
@@ -61,7 +68,9 @@ export class Probes {
   configure(): void {
     const { byCachegroup } = this.#known.caches;
     this.#targets = [...byCachegroup].flatMap(([cachegroup, members]) =>
-      FAMILIES.map((family) => ({ key: pathKey(family, cachegroup), family, members })),
+      FAMILIES.filter((family) => members.some(({ families }) => families.includes(family))).map(
+        (family) => ({ key: pathKey(family, cachegroup), cachegroup, family, members }),
+      ),
     );
     const paths = { has: (key: string) => byCachegroup.has(cachegroupOf(key)) };
     for (const map of [this.#paths, this.#fastestMs, this.#nextIndexes])
@@ -69,7 +78,7 @@ export class Probes {
     this.#testedMs.clear();
   }
 
-  /** Probes a cachegroup every half minute, unless it is near and answers this monitor's polls. */
+  /** Probes each cachegroup regularly, unless it is near and answers this monitor's polls. */
   tick(): void {
     const { self, caches, network, uplink, config, pace, nowMs } = this.#known;
     // Without other groups, only answers of caches can confirm the failure of a dead one.
@@ -77,18 +86,20 @@ export class Probes {
       network.hearsNoGroup &&
       [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
     const lateMs = this.#lateCachegroups();
+    const calmMs = calmProbeMs(this.#targets.length);
     let started = 0;
-    for (const { key, family, members } of this.#targets) {
+    for (const { key, cachegroup, family, members } of this.#targets) {
       const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
       const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
       // Polls keep their connections, so only probes measure handshakes.
-      const distance = failingMs === null ? uplink.distanceOf(cachegroupOf(key)) : null;
+      const distance = failingMs === null ? uplink.distanceOf(cachegroup) : null;
       const measures = distance === 'unsure' || distance === 'far';
       const isQuick = failingMs === null ? needsProof || distance === 'unsure' : failures <= QUICK_PROBES;
       const dueMs = isQuick
         ? startedMs + pace.longer(config.intervalMs)
-        : Math.max(startedMs, measures ? NEVER : answeredMs) + pace.longer(PROBE_INTERVAL_MS);
-      const isDue = nowMs >= dueMs || startedMs < (lateMs.get(cachegroupOf(key)) ?? NEVER);
+        : Math.max(startedMs, measures ? NEVER : answeredMs) +
+          pace.longer(failingMs === null ? calmMs : PROBE_INTERVAL_MS);
+      const isDue = nowMs >= dueMs || startedMs < (lateMs.get(cachegroup) ?? NEVER);
       if (!isDue || started >= pace.fewer(MAX_PROBES_PER_TICK)) continue;
       if (this.#probePath(members, family, nowMs, measures)) started++;
     }

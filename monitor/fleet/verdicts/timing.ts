@@ -48,6 +48,10 @@ export const MAX_DELAY_MS = 5000;
 /** Firewalls change rarely, so a calm path is probed and reported only this often. */
 export const PROBE_INTERVAL_MS = 30_000;
 
+/** With many paths, those that work are probed up to twice as rarely. The reach matrix still has current answers then. */
+export const calmProbeMs = (paths: number): number =>
+  Math.min(2 * PROBE_INTERVAL_MS, Math.max(PROBE_INTERVAL_MS, 100 * paths));
+
 /** A verdict waits at most this long for deputies that are busy. */
 export const MAX_WAIT_MS = 30_000;
 

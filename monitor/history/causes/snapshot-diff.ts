@@ -69,10 +69,17 @@ export function describeChanges(before: MonitoringConfig, after: MonitoringConfi
 const asConfigured = (config: MonitoringConfig): MonitoringConfig => ({
   ...config,
   // Traffic Ops omits OFFLINE caches, and another monitor's statuses make omitted ones OFFLINE: they are the same.
-  caches: new Map([...config.caches].filter(([, { status }]) => status !== 'OFFLINE')),
+  caches: withoutOffline(config.caches),
   // A CDN file that lists no monitor gets a made-up entry for this one, without an address.
   monitors: new Map([...config.monitors].filter(([, { fqdn }]) => !config.isFromFile || fqdn !== '')),
 });
+
+function withoutOffline(caches: MonitoringConfig['caches']): MonitoringConfig['caches'] {
+  const isOffline = ({ status }: CacheServer): boolean => status === 'OFFLINE';
+  return [...caches.values()].some(isOffline)
+    ? new Map([...caches].filter(([, one]) => !isOffline(one)))
+    : caches;
+}
 
 function changesOf(before: MonitoringConfig, after: MonitoringConfig): Line[] {
   const users = Map.groupBy(after.caches.values(), ({ profile }) => profile as string);
@@ -210,6 +217,7 @@ const profileValues = (profile: Profile): Values => ({
 
 /** Most caches are unchanged, and this is much quicker than comparing their `cacheValues`. */
 function isSameCache(was: CacheServer | undefined, is: CacheServer): boolean {
+  if (was === is) return true;
   const keys = Object.keys(is) as (keyof CacheServer)[];
   return (
     keys.every((key) => typeof is[key] === 'object' || is[key] === was?.[key]) &&

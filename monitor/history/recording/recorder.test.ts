@@ -15,6 +15,7 @@ for (const jumpMs of [-2 * HOUR_MS, 30 * 24 * HOUR_MS]) {
       ...{ peering: { quorumProblem: () => null }, gateClosedReason: () => null },
       usage: () => ({}),
       healthIntervalMs: () => HOUR_MS,
+      valuesIntervalMs: () => 0,
     } as unknown as RecorderSource;
     const log = recordingLog();
     const recorder = new HistoryRecorder(served, log);

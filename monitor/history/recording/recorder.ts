@@ -3,8 +3,9 @@ import type { Log } from '../../../common/log.ts';
 import type { Usage } from '../../api/web-ui-routes.ts';
 import type { DistributedMode } from '../../fleet/distributed-mode.ts';
 import type { Peering } from '../../fleet/peering/peering.ts';
+import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedCache, CombinedStates } from '../../peers/combined-states.ts';
-import { type Counted, Recount } from '../../peers/recount.ts';
+import { Recount } from '../../peers/recount.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import type { CacheValues } from '../cache-columns.ts';
 import { dateText } from '../causes/texts.ts';
@@ -15,8 +16,9 @@ import { MAX_STEP_MS } from '../watched-time.ts';
 
 export const TICK_MS = 1000;
 
-export interface RecorderSource extends Counted {
+export interface RecorderSource {
   readonly cdnHistory: CdnHistory;
+  readonly states: Pick<CacheStates, 'changeRevision' | 'polledLocally'>;
   readonly combined: CombinedStates;
   readonly statistics: Statistics;
   readonly peering: Pick<Peering, 'quorumProblem'>;
@@ -25,6 +27,9 @@ export interface RecorderSource extends Counted {
     | null;
   readonly monitorName: () => string;
   readonly gateClosedReason: () => string | null;
+  readonly healthIntervalMs: () => number;
+  /** Returns the time in which the values of other monitors' caches are replaced, or 0 if there are none. */
+  readonly valuesIntervalMs: () => number;
   readonly failedPolls: () => string | null;
   readonly valuesOf: (cache: CombinedCache) => CacheValues;
   readonly usage: () => Usage;
@@ -42,13 +47,18 @@ export class HistoryRecorder {
   /** The next count of unknown time, on the monotonic clock. */
   #unknownDueMs = 0;
   readonly #withoutVerdicts: TimeWithoutVerdicts;
-  readonly #recounts: Readonly<Record<'uptime' | 'cdn', Recount>>;
+  readonly #recounts: Readonly<Record<'own' | 'uptime' | 'cdn', Recount>>;
 
   constructor(source: RecorderSource, log: Log) {
     this.#source = source;
     this.#log = log;
-    // The uptime takes a longer step for a jump of the clock.
-    this.#recounts = { uptime: new Recount(source, MAX_STEP_MS - 2 * CDN_STEP_MS), cdn: new Recount(source) };
+    const roundMs = (): number => Math.max(source.healthIntervalMs(), source.valuesIntervalMs());
+    this.#recounts = {
+      own: new Recount(source, source.healthIntervalMs),
+      // The uptime takes a longer step for a jump of the clock.
+      uptime: new Recount(source, () => Math.min(roundMs(), MAX_STEP_MS - 2 * CDN_STEP_MS)),
+      cdn: new Recount(source, roundMs),
+    };
     this.#withoutVerdicts = new TimeWithoutVerdicts(
       (entry) =>
         source.cdnHistory.log.add({
@@ -96,8 +106,7 @@ export class HistoryRecorder {
     };
     cdnHistory.watched.watch(nowMs);
     cdnHistory.recordServices(combined.deliveryServices, (id) => this.#whyDown(id), nowMs);
-    if (isDue('uptime', CDN_STEP_MS) && this.#recounts.uptime.isDue(monotonicNowMs))
-      this.#recordUptime(nowMs);
+    if (isDue('uptime', CDN_STEP_MS)) this.#recordUptime(nowMs, monotonicNowMs);
     if (isDue('cdn', CDN_STEP_MS)) {
       if (this.#recounts.cdn.isDue(monotonicNowMs))
         cdnHistory.trends.addCdnPoint(combined.sorted, usage(), nowMs);
@@ -108,15 +117,22 @@ export class HistoryRecorder {
     cdnHistory.expire(combined, nowMs);
   }
 
-  #recordUptime(nowMs: number): void {
-    const { cdnHistory, combined, groups, valuesOf } = this.#source;
+  /** The caches that this monitor polls may have new peaks sooner than the others. */
+  #recordUptime(nowMs: number, monotonicNowMs: number): void {
+    const { cdnHistory, states, combined, groups, valuesOf } = this.#source;
+    const isOwnDue = this.#recounts.own.isDue(monotonicNowMs);
+    const isAllDue = this.#recounts.uptime.isDue(monotonicNowMs);
+    if (!isOwnDue && !isAllDue) return;
+    const sorted = isAllDue
+      ? combined.sorted
+      : states.polledLocally.flatMap(({ monitored }) => combined.get(monitored.name) ?? []);
     const knownValues = (cache: CombinedCache): CacheValues | null => {
       if (!groups?.isUnknown(cache.monitored.name)) return valuesOf(cache);
       // It may be confirmed again without a new verdict.
       this.#recounts.uptime.reset();
       return null;
     };
-    cdnHistory.recordUptime(combined, knownValues, nowMs);
+    cdnHistory.recordUptime({ sorted, get: (name) => combined.get(name) }, knownValues, nowMs);
   }
 
   #whyDown(id: DeliveryServiceId): string {
