@@ -1,6 +1,5 @@
 import { handleHelpAndVersion } from '../common/program-info.ts';
 import { MONITOR } from './config/arguments.ts';
-import { startSmall } from './v8-tuning.ts';
 
 // Loading takes a few hundred ms, during which SIGHUP would end the process and SIGUSR1 would open Node's
 // debugger. Ignoring them is safe, because the config files and logs are opened later.
@@ -19,7 +18,6 @@ try {
     await runStatus(args.slice(1));
   } else if (!handleHelpAndVersion(MONITOR, args)) {
     for (const name of FETCH_GLOBALS) Reflect.deleteProperty(globalThis, name);
-    startSmall();
     const { runMonitor } = await import('./program.ts');
     await runMonitor(args);
   }

@@ -14,7 +14,7 @@ import { ConfigReloader } from './config-reloader.ts';
 import { createLogs, type MonitorLogs } from './log/logs.ts';
 import { formatUserAgent, type Identity, NO_REVISION } from './serve/identity.ts';
 import { TrafficMonitor } from './traffic-monitor.ts';
-import { growIfLarge } from './v8-tuning.ts';
+import { tuneV8 } from './v8-tuning.ts';
 
 const READY_CHECK_INTERVAL_MS = 200;
 
@@ -64,7 +64,7 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   const files = parseArguments(args);
   const settings = await readStartSettings(files, process.env);
   const dataWarning = files.data === undefined ? null : await prepareDataFolder(files.data);
-  growIfLarge(0, 0, settings.monitor.statPolling);
+  tuneV8(settings.monitor.statPolling);
   const logs = openLogs(settings);
   if (files.data !== undefined && dataWarning !== null) {
     logs.for('config').warning(dataWarning);

@@ -27,10 +27,11 @@ export function collectionFlags(
   return flags;
 }
 
-/** Tunes the garbage collector and the compiler. Call it before the program loads, which would grow the heap for good. */
-export function startSmall(): void {
-  for (const flag of [...collectionFlags(GROWTH_PERCENT.small, process), ...sizeFlags('small', process)])
+/** Tunes the garbage collector and the compiler at startup. */
+export function tuneV8(hasStatistics: boolean): void {
+  for (const flag of collectionFlags(GROWTH_PERCENT[hasStatistics ? 'withStatistics' : 'small'], process))
     setFlagsFromString(flag);
+  if (!hasStatistics) for (const flag of sizeFlags('small', process)) setFlagsFromString(flag);
 }
 
 /**

@@ -146,6 +146,11 @@ class TrackedAddress {
     if (groups.join() === this.#answeredGroups.join()) this.#answeredGroups = groups;
   }
 
+  /** Replaces this monitor's poll of a resting address by one that is alike. */
+  repeat(before: Observation, next: Observation): void {
+    this.#swap((one) => (one === before ? next : one));
+  }
+
   /** Undoes `rest` and `share`, and catches up with the renewals since. */
   wake(fixed: Swap): void {
     const evidence = { ...this.#evidence };

@@ -59,14 +59,30 @@ export class FleetNews {
 
   /** Stores this monitor's observations, and reviews their caches. */
   mergeOwn(observations: readonly OwnObservation[]): void {
-    const { self, resting, effects, nowMs } = this.#known;
-    const changes = observations.filter((poll) => {
-      resting.wake(poll.address.cache);
+    const { self, resting, effects, nowMs, wallMs: receivedMs } = this.#known;
+    const due = new Set<ObservedCache>();
+    let isNews = false;
+    for (const poll of observations) {
+      const { address, observation } = poll;
+      const { name, state } = address.cache;
       resting.addOwnPoll(poll);
-      return poll.address.add(poll.observation, self.group, nowMs);
-    });
-    this.#reviews.review(new Set(observations.map(({ address }) => address.cache)));
-    if (changes.length > 0) effects.push({ kind: 'notify' });
+      if (state.decided !== null && resting.repeat(poll)) {
+        // `CacheStates` still notes which of its pollers has confirmed the verdict.
+        const verdict = {
+          verdict: state.decided,
+          lastPollMs: observation.lastPollMs,
+          from: self.name,
+          receivedMs,
+        };
+        effects.push({ kind: 'publish', verdicts: new Map([[name, verdict]]) });
+        continue;
+      }
+      resting.wake(address.cache);
+      due.add(address.cache);
+      isNews = address.add(observation, self.group, nowMs) || isNews;
+    }
+    if (due.size > 0) this.#reviews.review(due);
+    if (isNews) effects.push({ kind: 'notify' });
   }
 
   /** Stores other monitors' observations, and reviews their caches. */

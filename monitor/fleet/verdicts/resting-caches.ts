@@ -68,6 +68,15 @@ export class RestingCaches {
     summary.add(poll, lateMs(this.#known.config, cache.addresses.length, cache.timeoutMs));
   }
 
+  /** Stores a poll that only repeats the last one of a resting cache, and so needs no review. Returns false for any other. */
+  repeat({ address, observation }: OwnObservation): boolean {
+    const before = address.observations.find(({ observer }) => observer === observation.observer);
+    if (!address.cache.isResting || !before || !isRoutine(observation) || !isAlike(before, observation))
+      return false;
+    address.repeat(before, observation);
+    return true;
+  }
+
   /**
    * Takes a summary from a report. The largest must come first.
    *
