@@ -63,6 +63,17 @@ describe('a cache with far more 5xx than its cachegroup', () => {
     assert.deepEqual(outliers(cdn.run(20)), []);
   });
 
+  it('is found and confirmed after one due review, however many caches other monitors poll', () => {
+    const cdn = new ProtectedCdn({ cachegroups: { a: 8, b: 2500 } }).set(['a0'], { errorShare: 0.5 });
+    const remote = new ErrorOutliers({ polledLocally: [], eject() {}, endHold() {}, forgetErrors() {} });
+    const { sorted } = cdn.first.combined;
+    // The second of these reviews takes the turn of `a`.
+    for (const ms of [0, 1000]) remote.review(sorted, ms, cdn.nowMs);
+    cdn.run(20);
+    for (let ms = 60_000; ms < 75_000; ms += 1000) remote.review(sorted, ms, cdn.nowMs, ms === 60_000);
+    assert.notEqual(remote.get(cacheName('a0')), null);
+  });
+
   it('stays found between its turns, if other monitors poll thousands of caches', () => {
     const cdn = new ProtectedCdn({ cachegroups: { a: 8, b: 2500 } }).set(['a0'], { errorShare: 0.5 });
     const remote = new ErrorOutliers({ polledLocally: [], eject() {}, endHold() {}, forgetErrors() {} });

@@ -42,6 +42,14 @@ describe('in a healthy CDN', () => {
     assert.deepEqual(cachegroupsOf(probes), ['b1', 'c1']);
   });
 
+  it('a monitor probes each of 600 cachegroups once a minute', () => {
+    const many = Object.fromEntries(Array.from({ length: 600 }, (_, at) => [`b${at}`, 1]));
+    const fleet = new ScriptedFleet({ groups: groupsWith({ a1: 1 }, many) });
+    for (const name of ['b-0', 'c-0']) fleet.kill(name);
+    fleet.replan({ settings: { groupFailoverMs: 0 } });
+    assert.equal(probesIn(fleet.pass(120_000), 4 * PROBE_INTERVAL_MS, 'a-0', 'b7').length, 2);
+  });
+
   it('an owner soon knows that its cachegroup is beyond the uplink, and keeps measuring that', () => {
     const fleet = new ScriptedFleet();
     fleet.roundTripMs = () => 50;

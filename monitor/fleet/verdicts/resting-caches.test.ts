@@ -5,6 +5,7 @@ import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { HEALTHY } from '../../health/cause.ts';
 import { described } from '../../health/findings.ts';
 import { sharedVerdict } from '../../health/verdict.ts';
+import { cacheReach } from './cache-reach.ts';
 import type { Summarized } from './messages.ts';
 import type { PlainObservation } from './observation.ts';
 import { pathKey } from './paths.ts';
@@ -188,4 +189,114 @@ it("a cache that its owner stops reporting gets second opinions in time, despite
     kind === 'opinion' && A1.includes(cache) ? cache : [],
   );
   assert.deepEqual(new Set(polled), new Set(['a1-1', 'a1-2']));
+});
+
+const awakeOf = ({ verdicts }: ScriptedMonitor): string[] =>
+  Array.from(verdicts.known.caches.awake, ({ name }) => name);
+
+it('a summary of a few caches, as in an early report, leaves the others at rest', () => {
+  const reader = new Reader();
+  reader.read(reader.summary('a-0', A1));
+  reader.read(reader.summary('a-0', ['a1-1']));
+  assert.deepEqual(
+    A1.filter((name) => awakeOf(reader.monitor).includes(name)),
+    ['a1-1'],
+  );
+});
+
+it('a newer summary beside a larger one leaves the caches of that one at rest', () => {
+  const reader = new Reader({
+    groups: {
+      a: { members: 1, cachegroups: { a1: 5 } },
+      b: { members: 1, cachegroups: { b1: 1 } },
+      c: { members: 1, cachegroups: { c1: 1 } },
+    },
+  });
+  reader.read(reader.summary('a-0', A1));
+  const older = { sequence: reader.fleet.nowMs - 1 };
+  reader.read(reader.summary('a-0', ['a1-3', 'a1-4']), reader.summary('a-0', A1, older));
+  assert.ok(!A1.some((name) => awakeOf(reader.monitor).includes(name)));
+});
+
+it('a cache that wakes has the latest time of its summary, and no later one', () => {
+  const reader = new Reader();
+  reader.read(reader.summary('a-0', A1));
+  const renewedMs = reader.fleet.nowMs;
+  reader.read(reader.summary('a-0', A1));
+  reader.readFailure('b-0', 'a1-1');
+  reader.read(reader.summary('a-0', ['a1-0', 'a1-2']));
+  const { answeredMs, last } = reader.monitor.verdicts.known.caches.find(cacheName('a1-1'), 'ipv4') ?? {};
+  assert.deepEqual([answeredMs, last?.atMs], [renewedMs, renewedMs]);
+  assert.equal(reader.monitor.verdicts.known.caches.find(cacheName('a1-0'), 'ipv4')?.observations.length, 1);
+});
+
+describe("the caches of a monitor's own group", () => {
+  const groups = { a: { members: 2, cachegroups: { a1: 6 } }, b: { members: 1, cachegroups: { b1: 1 } } };
+
+  function calm(options: FleetOptions = {}) {
+    const fleet = ScriptedFleet.settled({ groups, ...options }).pass(30_000);
+    const [monitor, member] = [fleet.monitor('a-0'), fleet.monitor('a-1')];
+    const reportFor = (reader: ScriptedMonitor) =>
+      monitor.reports.answer(
+        reader.reports.request(monitor.group, { isWhole: true, cursor: fleet.nowMs, relay: [] }),
+      ) ?? assert.fail();
+    return { fleet, monitor, member, reportFor };
+  }
+
+  for (const families of [['ipv4'], ['ipv4', 'ipv6']] as const)
+    it(`rest, and reach the other member as summaries, over ${families.join(' and ')}`, () => {
+      const { monitor, member, reportFor } = calm({ families });
+      const { caches, summaries } = reportFor(member);
+      assert.deepEqual([awakeOf(monitor), caches, summaries?.length], [[], [], families.length]);
+    });
+
+  it('reach a monitor with another layout as rows', () => {
+    const { fleet, monitor, member } = calm();
+    const request = member.reports.request(monitor.group, { isWhole: true, cursor: fleet.nowMs, relay: [] });
+    assert.equal(monitor.reports.answer({ ...request, layout: 'other' })?.caches.length, 6);
+  });
+
+  it('are dated no later than the oldest of their polls', () => {
+    const { fleet, monitor, member, reportFor } = calm();
+    for (let step = 0; step < 12; step++) {
+      fleet.pass(330);
+      const [[, [, , , ageMs = 0] = []] = []] = reportFor(member).summaries ?? [];
+      const ages = monitor.verdicts.known.caches
+        .inCachegroup(cachegroupName('a1'))
+        .map(({ addresses }) => fleet.nowMs - (addresses[0]?.own?.atMs ?? 0));
+      assert.equal(ageMs, Math.round(Math.max(...ages)));
+    }
+  });
+
+  it('need no review for a poll that repeats the last one', (t) => {
+    const { fleet, monitor } = calm();
+    const { mock } = t.mock.method(monitor.verdicts.known.resting, 'rest');
+    fleet.pass(2 * INTERVAL_MS);
+    assert.equal(mock.callCount(), 0);
+  });
+
+  it('wake when their polls stop, which then expire', () => {
+    const { fleet, monitor } = calm();
+    monitor.does.poll = false;
+    assert.equal(awakeOf(fleet.pass(2 * INTERVAL_MS).monitor('a-0')).length, 6);
+    const { caches, self } = fleet.pass(4 * INTERVAL_MS).monitor('a-0').verdicts.known;
+    assert.ok(
+      !caches.find(cacheName('a1-0'), 'ipv4')?.observations.some(({ observer }) => observer === self),
+    );
+  });
+
+  it('rest again after a new plan, without waiting for their polls', () => {
+    const fleet = ScriptedFleet.settled().pass(30_000);
+    fleet.replan({});
+    assert.ok(!awakeOf(fleet.pass(600).monitor('a-0')).some((name) => name.startsWith('a1')));
+  });
+
+  it('are counted for the operator while they rest, until they are handed over', () => {
+    const { fleet, monitor } = calm();
+    const answering = (): number => cacheReach(monitor.verdicts.known, monitor.states).answering;
+    assert.equal(answering(), 6);
+    monitor.pollOnly('a1-0', 'a1-1');
+    fleet.pass(200);
+    assert.equal(answering(), 2);
+  });
 });

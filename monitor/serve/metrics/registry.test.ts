@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import perfHooks from 'node:perf_hooks';
 import { describe, it } from 'node:test';
-import { cachegroupName } from '../../../common/ids.ts';
+import { cachegroupName, cacheName } from '../../../common/ids.ts';
 import { reportTime } from '../../../common/testing/timings.ts';
+import { Recount } from '../../peers/recount.ts';
 import { cacheServer, recordGood } from '../../testing/configs.ts';
 import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
 import { textOf } from '../testing/reply-text.ts';
@@ -25,6 +26,22 @@ describe('a scrape', () => {
     for await (const piece of body.pieces) sizes.push(piece.length);
     assert.ok(sizes.reduce((sum, size) => sum + size, 0) > 1_000_000, `${sizes}`);
     assert.ok(Math.max(...sizes) < 70_000, `${sizes}`);
+  });
+
+  it('reuses its counts while polls are rare, and shows a new verdict at once', async () => {
+    const { states, readState } = monitorOf();
+    let counts = 0;
+    const registry = new MetricsRegistry({
+      state: () => ({ ...readState(), bandwidthKbps: () => ++counts }),
+      perCache: () => false,
+      recount: new Recount({ states, combined: states.combined }, () => 86_400_000),
+    });
+    const available = async () =>
+      /^tm_cachegroup_caches_available\S* (\d+)$/m.exec(await textOf(await registry.reply()))?.[1];
+    for (let scrape = 0; scrape < 4; scrape++) assert.equal(await available(), '0');
+    assert.equal(counts, 2);
+    recordGood(states, cacheName('edge-1'), NOW_MS);
+    assert.equal(await available(), '1');
   });
 
   it('has the same lag of the event loop for statsd and mdm, which collect at the same moment', async () => {
