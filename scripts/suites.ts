@@ -13,6 +13,8 @@ const longSimulations = {
   'simulated untidy outages': `${SCENARIOS}/{untidy-outages,judge}.test.ts`,
   'simulated groups and sites': 'e2e/simulation/**/{cut-off,make-before-break,sites,simulation}.test.ts',
   'simulated snapshots and costs': `${SCENARIOS}/{own-share,snapshots}.test.ts`,
+  // It turns on V8's counters, so it shares its process with no other.
+  'work of a calm minute': `${SCENARIOS}/calm-work.test.ts`,
   'random CDNs': `${SCENARIOS}/random-faults.test.ts`,
   'seeds that found faults': `${SCENARIOS}/found-faults.test.ts`,
 };

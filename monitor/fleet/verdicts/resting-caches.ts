@@ -54,8 +54,11 @@ export class RestingCaches {
   /** Call it after `clear`, once the caches have their new config. */
   addEarlierPolls(): void {
     const polls: OwnObservation[] = [];
-    for (const { addresses } of this.#known.caches.all)
-      for (const address of addresses) if (address.own) polls.push({ address, observation: address.own });
+    const { self, caches } = this.#known;
+    // A monitor that has moved to another group is a new observer.
+    for (const { addresses } of caches.all)
+      for (const address of addresses)
+        if (address.own?.observer === self) polls.push({ address, observation: address.own });
     for (const poll of polls.sort((a, b) => a.observation.atMs - b.observation.atMs)) this.addOwnPoll(poll);
   }
 
@@ -83,10 +86,8 @@ export class RestingCaches {
    * @param taken the summaries that the report has had so far. A second one that is alike has the late polls.
    */
   receive(family: Family, observation: Observation, runs: Runs, taken: Set<ReceivedSummary>): Renewal {
-    const {
-      config,
-      caches: { layout },
-    } = this.#known;
+    const { config, caches } = this.#known;
+    const { layout } = caches;
     const summaries = getOrCreate(this.#received, observation.observer, () => []);
     const known = summaries.find((one) => one.family === family && isAlike(one.oldest, observation));
     if (known === undefined && fitsSummary(observation)) {
@@ -136,10 +137,10 @@ export class RestingCaches {
     if (!cache.isResting) return;
     const { self, caches } = this.#known;
     for (const { family, observations } of cache.addresses)
-      for (const one of observations)
-        (one.observer === self ? this.#ownSummary(family, one) : this.summaryOf(one))?.caches.delete(
-          cache.index,
-        );
+      for (const one of observations) {
+        const summary = one.observer === self ? this.#ownSummary(family, one) : this.summaryOf(one);
+        summary?.caches.delete(cache.index);
+      }
     if (isPolledLocally(cache.state)) this.ownCount--;
     this.#giveOwnRecords(cache);
     caches.awake.add(cache);
