@@ -178,17 +178,16 @@ async function measure(members: readonly Member[], measureMs: number): Promise<M
     await sleep(250);
   }
   const after = await Promise.all(members.map(readMember));
-  const seconds = (performance.now() - startMs) / 1000;
   return members.map((member, index) => {
     const [from, to] = [before[index], after[index]];
     if (from === undefined || to === undefined) throw new Error('a monitor returned no metrics');
     return {
       polled: to.polled,
-      checksPerSecond: (to.polls - from.polls) / seconds,
+      checksPerSecond: (1000 * (to.polls - from.polls)) / (to.pollsMs - from.pollsMs),
       inFlight: inFlight.get(member) ?? 0,
       residentMb: to.residentMb,
       privateMb: to.privateMb,
-      cpu: (to.cpuSeconds - from.cpuSeconds) / seconds,
+      cpu: (1000 * (to.cpuSeconds - from.cpuSeconds)) / (to.cpuMs - from.cpuMs),
     };
   });
 }
@@ -199,16 +198,22 @@ interface Reading {
   readonly residentMb: number;
   readonly privateMb: number;
   readonly cpuSeconds: number;
+  /** The times of `cpuSeconds` and `polls`. A busy monitor answers much later than it is asked. */
+  readonly cpuMs: number;
+  readonly pollsMs: number;
 }
 
 async function readMember(member: Member): Promise<Reading> {
   const pid = pidOf(member);
   // Memory first, because reading the answers below needs memory too.
   const values = { residentMb: residentMb(pid), privateMb: privateMb(pid), cpuSeconds: cpuSeconds(pid) };
+  const cpuMs = performance.now();
   const metrics = await textOf(`${member.url}/metrics`);
   const read = (metric: RegExp): number => Number(metric.exec(metrics)?.[1] ?? Number.NaN);
   return {
     ...values,
+    cpuMs,
+    pollsMs: performance.now(),
     polls: read(/^tm_polls_due_total\{poller="health"\} (\S+)$/m),
     polled: read(/^tm_caches_polled_here (\S+)$/m),
   };
