@@ -34,6 +34,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   // Always empty, or not part of a response.
   /^Observations.summaries\[\].observation.sinceAgeMs$/,
   /^(DeliveryServiceState.disabledLocations\[|DsStatValue.value\[|ObservationsRequest)/,
+  // Long runs, which need many caches and a group with several members.
+  /\.runsHash$/,
   // IPv6, several interfaces, and other caches than Traffic Server.
   /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.host)$|\.interfaceLimitKbps/,
   // These monitors use Traffic Ops, and no host names.
