@@ -83,7 +83,7 @@ export class Monitoring implements MonitorParts {
   /** The latest snapshot received. In distributed mode it is applied only once an assignment exists. */
   #latest: ReceivedSnapshot | null = null;
   #warned: ReadonlySet<string> = new Set();
-  /** The operator asks for it every few seconds. */
+  /** The last result of `lostFamily`, which each report for the operator needs. */
   #lost: { readonly revision: number; readonly family: Family | null } = { revision: 0, family: null };
   #isStopped = false;
 

@@ -55,7 +55,7 @@ export class HistoryRecorder {
     const roundMs = (): number => Math.max(source.healthIntervalMs(), source.valuesIntervalMs());
     this.#recounts = {
       own: new Recount(source, source.healthIntervalMs),
-      // The uptime takes a longer step for a jump of the clock.
+      // The uptime would mistake a longer step for a jump of the clock.
       uptime: new Recount(source, () => Math.min(roundMs(), MAX_STEP_MS - 2 * CDN_STEP_MS)),
       cdn: new Recount(source, roundMs),
     };
