@@ -18,6 +18,16 @@ describe('a name', () => {
     assert.deepEqual(known.monitorsElsewhere, ['tm-2']);
   });
 
+  it('has no further address after a move in both IP families is undone', () => {
+    const [right, wrong] = [
+      ['192.0.2.1', '2001:db8::1'],
+      ['192.0.2.9', '2001:db8::9'],
+    ];
+    const known = new KnownName({ name: 'e.test', addresses: right, isAbsolute: true });
+    for (const addresses of [wrong, right]) known.receive({ addresses, isAbsolute: true, isLocal: false }, 0);
+    assert.deepEqual(known.addresses, right);
+  });
+
   it('shows other monitors no loopback address that 0.4.0 has saved for its own server', () => {
     const known = new KnownName({ name: 'e.test', addresses: ['127.0.1.1'], isAbsolute: false });
     known.receive({ addresses: ['127.0.1.1'], isAbsolute: false, isLocal: true }, 0);

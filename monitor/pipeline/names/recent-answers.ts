@@ -6,7 +6,7 @@ export const FAMILY_END_MS = 300_000;
 /** A replaced address is remembered for this long, which covers the usual TTL of weighted records. */
 export const MEMORY_MS = 600_000;
 
-/** One return to an earlier address is an undone move. */
+/** One return to earlier addresses is an undone move, however many they are. */
 const RETURNS_OF_ALTERNATION = 2;
 
 const MAX_REPLACED = 16;
@@ -33,8 +33,9 @@ export class RecentAnswers {
   /** @param failed the IP family whose lookup has failed, and which keeps its addresses */
   add(found: readonly string[], nowMs: number, failed?: IpFamily): void {
     const addresses = failed === undefined ? found : [...found, ...ofFamily(this.latest, failed)];
-    for (const address of addresses.filter((one) => !this.latest.includes(one)))
-      this.#returns = this.#replaced?.delete(address) ? this.#returns + 1 : 0;
+    const added = addresses.filter((one) => !this.latest.includes(one));
+    const returned = added.filter((one) => this.#replaced?.delete(one));
+    if (added.length > 0) this.#returns = returned.length === added.length ? this.#returns + 1 : 0;
     for (const old of this.latest.filter((one) => !addresses.includes(one))) {
       this.#replaced ??= new Map();
       this.#replaced.set(old, nowMs);
