@@ -54,6 +54,7 @@ const RIGHT: Records = {
 };
 
 const [UP, DOWN, UNKNOWN] = [/ is available/, / is unavailable/, /no cache has the name or address/];
+const ALL_CACHES_DIFFER = /"nameProblems":\["DNS has other addresses for 7 host names/;
 
 async function untilAll(
   route: string,
@@ -113,7 +114,7 @@ await step('a wrong zone', async () => {
   await cdn.publish(Object.fromEntries(Object.keys(RIGHT).map((name) => [name, [`A ${AT.wrong}`]])));
   await untilAll('/metrics', /^tm_dns_differing_names 9$/m);
   await untilLog(/WARNING.*DNS has other addresses for .* of caches: \S+ stays at 127\.0\.8\.\d/);
-  await untilAll('/api/overview', /"nameProblems":\["DNS has other addresses for 7 host names/);
+  await untilAll('/api/overview', ALL_CACHES_DIFFER);
   const command = [MAIN, 'status', '--url', 'http://127.0.0.1:8080'];
   const status = await new Promise<string>((resolve) =>
     execFile(process.execPath, command, (_, out) => resolve(out)),
@@ -125,6 +126,8 @@ await step('a monitor with a new disk, while the zone is wrong for the caches', 
   await cdn.stopMonitor(2);
   cdn.setHosts(2, '127.0.0.1 tm-1.test\n127.0.0.3 tm-3.test');
   cdn.startMonitor(2, 'new');
+  // Until it reports the wrong zone, a count of 0 does not show that it has seen the corrected one.
+  await untilAll('/api/overview', ALL_CACHES_DIFFER, [2]);
 });
 
 await step('the corrected zone', async () => {
