@@ -167,7 +167,7 @@ class Routers {
 
 async function crashRepeatedly(cache: WorldCache, first: ChildProcess, routers: Routers, rounds: number) {
   const times: { downMs: number; upMs: number }[] = [];
-  for (let child = first; times.length < rounds; ) {
+  for (let child = first; times.length < rounds;) {
     await sleep(CALM_MS + Math.random() * INTERVAL_MS);
     routers.crashed.add(cache.name);
     child.kill('SIGKILL');

@@ -105,7 +105,7 @@ export class MonitorUnderTest {
   /** Resolves when the program next requests this document, with the time of that request. */
   async nextDownload(document: 'monitoring' | 'snapshot'): Promise<number> {
     const { counts } = this.#trafficOps;
-    for (const before = counts[document]; counts[document] === before; ) await sleep(5);
+    for (const before = counts[document]; counts[document] === before;) await sleep(5);
     return performance.now();
   }
 

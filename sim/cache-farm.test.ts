@@ -198,7 +198,7 @@ test('many simultaneous connections do not wait for one another', {
   const calls = Array.from({ length: 96 }, () => connect(farm.port, '127.0.0.1').on('error', () => {}));
   t.after(() => calls.forEach((call) => void call.destroy()));
   let turns = 0;
-  for (let taken = 0; taken < calls.length; ) {
+  for (let taken = 0; taken < calls.length;) {
     await new Promise((resolve) => setImmediate(resolve));
     // A busy system may deliver connections later than this loop turns.
     if (farm.connections > taken) turns++;

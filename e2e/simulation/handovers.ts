@@ -117,7 +117,7 @@ export class Simulation {
   }
 
   async run(ms: number): Promise<void> {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       await this.cdn.run(STEP_MS);
       this.#sample();
       this.#checkKnown();

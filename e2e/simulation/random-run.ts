@@ -81,7 +81,7 @@ async function playSequence(sequence: RandomSequence, fail: Fail): Promise<RunRe
 /** Applies one fault or several. Some overlap with the reaction to the one before. */
 async function strike(faults: RandomFaults, judge: Judge): Promise<void> {
   const { cdn, random } = faults;
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     faults.next();
     judge.changed();
     isLast = random() < (faults.kind === 'mixed' ? 0.45 : 0.65);

@@ -9,7 +9,7 @@ import { TooLarge } from './unreadable.ts';
  */
 export function forEachCsvLine(text: string, visit: (key: string, value: string) => void): void {
   let comma = text.indexOf(',');
-  for (let start = 0; start < text.length && comma >= 0; ) {
+  for (let start = 0; start < text.length && comma >= 0;) {
     const newline = text.indexOf('\n', start);
     const end = newline < 0 ? text.length : newline;
     // Search for each comma once, not once per line: many lines without a comma would take quadratic time.
@@ -26,7 +26,7 @@ const LF = 0x0a;
 /** Visits the lines of a body in steps. Very long lines are cut. @throws TooLarge */
 export function* readCsvLines(body: Buffer, visit: (key: string, value: string) => void): Work {
   let lines = 0;
-  for (let start = 0; start < body.length; ) {
+  for (let start = 0; start < body.length;) {
     if (start > 0) yield;
     const lineEnd = body.indexOf(LF, start + PART_BYTES);
     const end = lineEnd < 0 ? body.length : lineEnd + 1;

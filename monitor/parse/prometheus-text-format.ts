@@ -20,7 +20,7 @@ const BYTE_ORDER_MARK = Buffer.from('\ufeff');
 export function* readSamples(body: Buffer, visit: SampleVisitor): Work<string | null> {
   const lines = new LineReader(visit);
   const first = BYTE_ORDER_MARK.equals(body.subarray(0, BYTE_ORDER_MARK.length)) ? BYTE_ORDER_MARK.length : 0;
-  for (let start = first; start < body.length; ) {
+  for (let start = first; start < body.length;) {
     if (start > first) yield;
     const lineEnd = body.indexOf(LF, start + PART_BYTES);
     const end = lineEnd < 0 ? body.length : lineEnd + 1;
@@ -44,7 +44,7 @@ class LineReader {
   read(part: Buffer): void {
     const line = new LineCursor(part);
     const { text } = line;
-    for (let start = 0; start < text.length; ) {
+    for (let start = 0; start < text.length;) {
       const newline = text.indexOf('\n', start);
       const end = newline < 0 ? text.length : newline;
       if (++this.#number > MAX_VALUES) throw new TooLarge(`more than ${MAX_VALUES} lines`);

@@ -15,7 +15,7 @@ function threeCaches(demandKbps: number) {
     set: (name: string, isAvailable: boolean): void => model.setStates(new Map([[name, { isAvailable }]])),
     /** Lets time pass, and returns the traffic of each cache. */
     after(ms: number): number[] {
-      for (const endMs = nowMs + ms; nowMs < endMs; ) {
+      for (const endMs = nowMs + ms; nowMs < endMs;) {
         nowMs += 100;
         model.advance(nowMs);
       }

@@ -53,7 +53,7 @@ test(`${CACHES} caches do not make the page stutter`, { skip: missingBrowser ?? 
           observer.observe({ type: 'longtask' });
           const frames: number[] = [];
           const began = performance.now();
-          for (let last = began; last - began < Number(forMs); ) {
+          for (let last = began; last - began < Number(forMs);) {
             step(frames.length);
             await new Promise(requestAnimationFrame);
             frames.push(performance.now() - last);

@@ -278,7 +278,7 @@ describe('the exchange of statistics', () => {
     statistics.receive = ({ cache }) => {
       taken.set(cache, (taken.get(cache) ?? 0) + 1);
       most = Math.max(most, [...taken.values()].filter((reports) => reports < 20).length);
-      for (const endMs = performance.now() + 10; performance.now() < endMs; );
+      for (const endMs = performance.now() + 10; performance.now() < endMs;);
     };
     await until('five answers have come', () => sent > 5);
     assert.ok(most <= 1, `${most} answers are being read`);

@@ -75,7 +75,7 @@ async function bufferWhole(
   buffered: Buffer[],
 ): Promise<ResponseBody | null> {
   const endMs = performance.now() + MAX_BUFFERING_MS;
-  for (let bytes = 0; bytes <= MAX_SHARED_BYTES && performance.now() < endMs; ) {
+  for (let bytes = 0; bytes <= MAX_SHARED_BYTES && performance.now() < endMs;) {
     const next = await pieces.next();
     if (next.done === true) return responseBody(Buffer.concat(buffered), '');
     const piece = Buffer.from(next.value);

@@ -65,7 +65,7 @@ export class ScriptedFleet implements Script {
   }
 
   pass(ms: number): this {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       for (const action of this.#actions.get(++this.nowMs) ?? []) action();
       this.#actions.delete(this.nowMs);
     }
