@@ -3,6 +3,7 @@
 import { cacheRoutes } from './cache-routes.ts';
 import { goRoutes } from './go-routes.ts';
 import { mapRoutes } from './map-routes.ts';
+import { momentRoute } from './moment-route.ts';
 import { monitorRoutes } from './monitor-routes.ts';
 import { observationsRoute } from './observations-route.ts';
 import { operationOf } from './operation.ts';
@@ -36,7 +37,7 @@ const areas = [
     name: 'Web UI',
     description:
       'The web UI and its data, which other programs may use too. They answer before the monitor is ready.',
-    routes: [...webUiRoutes, ...cacheRoutes, ...mapRoutes, ...pageRoutes],
+    routes: [...webUiRoutes, ...cacheRoutes, ...mapRoutes, momentRoute, ...pageRoutes],
   },
   {
     name: 'Between monitors',
