@@ -49,7 +49,7 @@ describe('the check with --poll', () => {
     assertFindings(checked, 0, []);
     assert.match(
       checked.lines.join('\n'),
-      /ADMIN_DOWN, .*: 1 cache .*^ok: 2 of 2 caches would be available/ms,
+      /ADMIN_DOWN, so out of service and not checked: 1 cache .*^ok: 2 of 2 caches would be available/ms,
     );
   });
 

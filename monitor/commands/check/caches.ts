@@ -36,7 +36,8 @@ export async function checkCaches(plan: Plan, options: CacheCheckOptions, report
   const reported = new Set(withStatus('REPORTED'));
   const [online, adminDown] = [withStatus('ONLINE'), withStatus('ADMIN_DOWN')];
   if (online.length > 0) report.note(`ONLINE, so always up and not polled: ${counted(online)}`);
-  if (adminDown.length > 0) report.note(`ADMIN_DOWN, so down and not polled: ${counted(adminDown)}`);
+  if (adminDown.length > 0)
+    report.note(`ADMIN_DOWN, so out of service and not checked: ${counted(adminDown)}`);
   const targets = plan.targets.filter(({ cache }) => reported.has(cache));
   const share = plan.groups === null ? '' : ` of group ${plan.groups.assignment.document.group}`;
   report.note(`polling ${plural(targets.length, 'cache')}${share}`);
