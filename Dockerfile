@@ -3,9 +3,9 @@
 #   docker build -t traffic-monitor-operator --build-arg REVISION=$(git rev-parse HEAD) .
 #
 # The image has no shell and no package manager. Its base holds only what Node.js needs from BUILDER, a Debian image.
-# Another BASE must have glibc and libstdc++.
+# Another BASE must have glibc, libatomic and libstdc++.
 ARG BASE
-ARG BUILDER=node:24-bookworm-slim@sha256:dc26ae92c9fb15cf6b1d63e20f0944b2efe0f115b20e00be48fb23fceb061c54
+ARG BUILDER=node:26-bookworm-slim@sha256:bc0a2afd3b74ce12222fc8bab99271e66257f021078f5f4a5d687a77d280c1d9
 
 # Builds the content of the image: /base, and /image on top. The end-to-end tests replace this stage with the output of the
 # same scripts, because they must work without a registry of images or packages.

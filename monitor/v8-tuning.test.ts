@@ -14,7 +14,7 @@ describe('a switch for garbage collection', () => {
 
 describe('the flags for garbage collection', () => {
   const [countBuffers] = SWITCHES;
-  const plain = { execArgv: [], version: 'v24.1.0' };
+  const plain = { execArgv: [] };
 
   it('count buffers, and limit the growth of the heap', () => {
     assert.deepEqual(collectionFlags(50, plain), [countBuffers, '--heap-growing-percent=50']);
@@ -23,19 +23,15 @@ describe('the flags for garbage collection', () => {
 
   it('keep the share that Node.js was started with', () => {
     const execArgv = ['--heap-growing-percent=5'];
-    assert.deepEqual(collectionFlags(50, { ...plain, execArgv }), [countBuffers]);
-  });
-
-  it('leave out what Node.js 22 does not know', () => {
-    assert.deepEqual(collectionFlags(50, { ...plain, version: 'v22.18.0' }), ['--heap-growing-percent=50']);
+    assert.deepEqual(collectionFlags(50, { execArgv }), [countBuffers]);
   });
 });
 
 describe('the flags for a large monitor', () => {
   it('undo those for a small one, and are the defaults of this Node.js', () => {
     const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
-    const names = (size: 'small' | 'large') => sizeFlags(size, process).map((flag) => flag.split('=')[0]);
+    const names = (size: 'small' | 'large') => sizeFlags(size).map((flag) => flag.split('=')[0]);
     assert.deepEqual(names('large'), names('small'));
-    for (const flag of sizeFlags('large', process)) assert.ok(known.includes(`default: ${flag}\n`), flag);
+    for (const flag of sizeFlags('large')) assert.ok(known.includes(`default: ${flag}\n`), flag);
   });
 });

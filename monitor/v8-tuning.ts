@@ -14,24 +14,17 @@ export const SWITCHES = ['--external-memory-accounted-in-global-limit', '--heap-
 const GROWTH_PERCENT = { small: 30, large: 100, withStatistics: 50 };
 
 /** Returns the flags to set. A percentage on Node's command line takes precedence. */
-export function collectionFlags(
-  percent: number,
-  { execArgv, version }: Pick<NodeJS.Process, 'execArgv' | 'version'>,
-): string[] {
+export function collectionFlags(percent: number, { execArgv }: Pick<NodeJS.Process, 'execArgv'>): string[] {
   const [countBuffers, growth] = SWITCHES;
-  // Node.js 22 does not have this flag, and would print an error.
-  const flags: string[] = isNode24(version) ? [countBuffers] : [];
-  if (!execArgv.some((flag) => flag.replaceAll('_', '-').startsWith(growth))) {
-    flags.push(`${growth}=${percent}`);
-  }
-  return flags;
+  const isSet = execArgv.some((flag) => flag.replaceAll('_', '-').startsWith(growth));
+  return isSet ? [countBuffers] : [countBuffers, `${growth}=${percent}`];
 }
 
 /** Tunes the garbage collector and the compiler at startup. */
 export function tuneV8(hasStatistics: boolean): void {
   for (const flag of collectionFlags(GROWTH_PERCENT[hasStatistics ? 'withStatistics' : 'small'], process))
     setFlagsFromString(flag);
-  if (!hasStatistics) for (const flag of sizeFlags('small', process)) setFlagsFromString(flag);
+  if (!hasStatistics) for (const flag of sizeFlags('small')) setFlagsFromString(flag);
 }
 
 /**
@@ -39,14 +32,10 @@ export function tuneV8(hasStatistics: boolean): void {
  * a small monitor's young generation would soon take over 100 MB, and optimizing its code a second time
  * would cost more CPU than it saves.
  */
-export function sizeFlags(size: 'small' | 'large', { version }: Pick<NodeJS.Process, 'version'>): string[] {
+export function sizeFlags(size: 'small' | 'large'): string[] {
   const [growth, invocations] = size === 'small' ? [1, 30_000] : [2, 3000];
-  // Node.js 22 has only one optimizing compiler.
-  const compiler = isNode24(version) ? [`--invocation-count-for-turbofan=${invocations}`] : [];
-  return [`--semi-space-growth-factor=${growth}`, ...compiler];
+  return [`--semi-space-growth-factor=${growth}`, `--invocation-count-for-turbofan=${invocations}`];
 }
-
-const isNode24 = (version: string): boolean => Number.parseInt(version.slice(1), 10) >= 24;
 
 /** A monitor without statistics is small unless it exceeds both. Its garbage comes from polls, not from caches. */
 const SMALL_MONITOR = { caches: 500, pollsPerSecond: 200 };
@@ -56,8 +45,7 @@ export function growIfLarge(polledCaches: number, intervalMs: number, hasStatist
   const { caches, pollsPerSecond } = SMALL_MONITOR;
   if (!hasStatistics && polledCaches <= Math.max(caches, (pollsPerSecond * intervalMs) / 1000)) return;
   const percent = GROWTH_PERCENT[hasStatistics ? 'withStatistics' : 'large'];
-  for (const flag of [...collectionFlags(percent, process), ...sizeFlags('large', process)])
-    setFlagsFromString(flag);
+  for (const flag of [...collectionFlags(percent, process), ...sizeFlags('large')]) setFlagsFromString(flag);
 }
 
 /** The delay of the collection, so that several changes in a row cause only one. */

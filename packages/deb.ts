@@ -56,7 +56,7 @@ Architecture: ${architecture}
 Maintainer: The project traffic-monitor-operator
 Section: net
 Priority: optional
-Depends: libc6 (>= 2.28), libstdc++6, passwd
+Depends: libc6 (>= 2.28), libatomic1, libstdc++6, passwd
 Recommends: ca-certificates, logrotate, systemd
 Description: Apache Traffic Control's Traffic Monitor, in TypeScript
  Polls the caches of a CDN and reports to Traffic Routers which of them are available. It reads the configuration of

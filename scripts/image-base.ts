@@ -8,25 +8,32 @@ import path from 'node:path';
 import { setFileModes } from './build/file-modes.ts';
 import { refusePrograms } from './image-programs.ts';
 
-export const basePackages = ['libc6', 'libgcc-s1', 'libstdc++6'];
+export const basePackages = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6'];
 const places = ['/etc/', '/lib/', '/lib64/', '/usr/lib/', '/usr/lib64/'];
 
 /** Copies the files into a folder. */
 export function writeImageBase(target: string): void {
   const listed = execFileSync('dpkg-query', ['--listfiles', ...basePackages], { encoding: 'utf8' });
-  for (const file of new Set(listed.split('\n'))) {
+  const files = [...new Set(listed.split('\n'))];
+  for (const file of files) {
     // Node.js has its own character sets.
     if (!places.some((place) => file.startsWith(place)) || file.includes('/gconv/')) continue;
     const found = fs.lstatSync(file, { throwIfNoEntry: false });
     if (found === undefined || found.isDirectory()) continue;
     const copy = path.join(target, file);
     fs.mkdirSync(path.dirname(copy), { recursive: true });
-    if (found.isSymbolicLink()) fs.symlinkSync(fs.readlinkSync(file), copy);
+    if (found.isSymbolicLink()) fs.symlinkSync(packagedTarget(file, files), copy);
     else fs.copyFileSync(file, copy);
   }
   for (const name of basePackages) copyLicences(name, target);
   setFileModes(target);
   refusePrograms(target, []);
+}
+
+/** `ldconfig` points a library's link at the newest version, even if no package owns it and the image lacks it. */
+function packagedTarget(link: string, files: readonly string[]): string {
+  const versioned = files.find((file) => file.startsWith(`${link}.`));
+  return versioned === undefined ? fs.readlinkSync(link) : path.basename(versioned);
 }
 
 /** Copies the copyright file of a package, and the common licences that it refers to. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import { oldestNodeMajor } from './build/node-versions.ts';
 import { projectRoot, readProjectFile } from './project-files.ts';
 
 /** One line per tracked file: mode, hash, stage, line endings and attributes, and the path after a tab. */
@@ -44,7 +45,7 @@ test('the lock file has the native packages for macOS and Alpine', () => {
     );
 });
 
-test('with Node.js 18 on Linux, npm installs the native packages that the pinned Node.js needs', () => {
+test('with the oldest supported Node.js on Linux, npm installs the native packages', () => {
   // npm silently skips an optional package whose `engines` exclude the Node.js that runs npm.
   const locked: Record<string, { engines?: { node?: string } }> = JSON.parse(
     readProjectFile('package-lock.json'),
@@ -52,7 +53,7 @@ test('with Node.js 18 on Linux, npm installs the native packages that the pinned
   for (const [folder, { engines }] of Object.entries(locked)) {
     if (!/-linux-(x64|arm64)(-gnu)?$/.test(folder)) continue;
     const oldest = Number(/\d+/.exec(engines?.node ?? '0')?.[0]);
-    assert.ok(oldest < 18, `delete "engines" of ${folder} in package-lock.json`);
+    assert.ok(oldest <= oldestNodeMajor, `delete "engines" of ${folder} in package-lock.json`);
   }
   assert.match(readProjectFile('.npmrc'), /^install-links=false$/m);
 });

@@ -25,7 +25,7 @@ jobs:
     timeout-minutes: ${{ inputs.part && 330 || 60 }}
     container:
       # Debian 12 as root, with Git and npm. "npm run setup" installs Debian 12 packages.
-      image: node:24-bookworm
+      image: node:26-bookworm
       # --privileged: the test cluster and the systemd test server create namespaces, mounts and cgroups.
       # --cgroupns: kubelets need controllers, which a container's own cgroup cannot delegate while it has processes.
       # --init: tests wait until the processes that they have killed are reaped.

@@ -33,7 +33,7 @@ jobs:
     timeout-minutes: 30
     container:
       # The released image gets its C libraries from this Debian 12.
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Buildah needs mounts.
       options: --privileged
     steps:
@@ -47,7 +47,7 @@ jobs:
           DEBIAN_FRONTEND: noninteractive
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends buildah rpm libc6 libgcc-s1 libstdc++6
+          apt-get install --yes --no-install-recommends buildah rpm libatomic1 libc6 libgcc-s1 libstdc++6
       - run: npm ci --no-progress
       - if: matrix.chart == '--chart'
         uses: mamba-org/setup-micromamba@v3

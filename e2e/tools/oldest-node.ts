@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { oldestNodeVersion } from '../../scripts/build/node-versions.ts';
+import { oldestNodeMajor } from '../../scripts/build/node-versions.ts';
 import { cacheFolder, withLock } from './tool-cache.ts';
 
 /** The oldest Node.js that `engines` in `package.json` allows. */
-export const oldestNode = `${oldestNodeVersion}.0`;
+export const oldestNode = `${oldestNodeMajor}.0.0`;
 
 const folder = path.join(cacheFolder(), 'tools', `node-${oldestNode}`);
 const platform = `node-${process.platform}-${process.arch}`;

@@ -15,7 +15,7 @@ import { builtInFiles } from '../../monitor/serve/http/static-pages.ts';
 import { projectRoot } from '../project-files.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { licencesOf } from './licences.ts';
-import { oldestNodeVersion } from './node-versions.ts';
+import { oldestNodeMajor } from './node-versions.ts';
 import { commandFile, commands, type ProgramName, programs, workers } from './programs.ts';
 
 /** Code that several programs share. `common/program-info.ts` needs it one folder below the top. */
@@ -70,7 +70,7 @@ async function bundle(target: string, wanted: readonly ProgramName[]): Promise<r
     input: Object.fromEntries([...wanted, ...workers].map((name) => [name, `${name}.ts`])),
     platform: 'node',
     plugins: [leanBundle],
-    transform: { target: `node${oldestNodeVersion}` },
+    transform: { target: `node${oldestNodeMajor}` },
   });
   const { output } = await bundled.write({
     dir: target,

@@ -21,11 +21,11 @@ test('a command refuses a Node.js on which the programs fail, and starts its pro
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
     return { status, stdout, stderr };
   };
-  for (const version of ['18.20.8', '21.19.0', '22.18.0', '23.6.0', '23.9.0']) {
+  for (const version of ['18.20.8', '24.21.0', '25.9.0']) {
     const { status, stdout, stderr } = runOn(version);
-    assert.match(stderr, /^traffic-monitor needs Node\.js 22 from 22\.19, or 23\.10 or later; /);
+    assert.match(stderr, /^traffic-monitor needs Node\.js 26 or later; /);
     assert.deepEqual([status, stdout], [1, '']);
   }
-  for (const version of ['22.19.0', '23.10.0', '24.0.0'])
+  for (const version of ['26.0.0', '27.1.0', '100.0.0'])
     assert.deepEqual(runOn(version), { status: 0, stdout: 'started\n', stderr: '' });
 });

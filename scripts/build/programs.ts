@@ -1,4 +1,4 @@
-import { nodeRanges, supportedNodes } from './node-versions.ts';
+import { oldestNodeMajor, supportedNodes } from './node-versions.ts';
 
 /** The entry points, as paths without an extension. */
 export const programs = [
@@ -25,13 +25,8 @@ export const commands = {
 
 /** Returns the launcher of a command. Old Node.js versions must be able to parse it and print the error. */
 export function commandFile(name: string, program: ProgramName): string {
-  const conditions = nodeRanges.map(
-    ({ major, minor, hasLaterMajors }) =>
-      `(major === ${major} && minor >= ${minor})${hasLaterMajors ? ` || major > ${major}` : ''}`,
-  );
   return `#!/usr/bin/env node
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (!(${conditions.join(' || ')})) {
+if (Number.parseInt(process.versions.node, 10) < ${oldestNodeMajor}) {
   console.error(\`${name} needs ${supportedNodes}; \${process.execPath} is \${process.version}\`);
   process.exit(1);
 }
