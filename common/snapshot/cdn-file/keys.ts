@@ -26,6 +26,8 @@ export interface Key {
   readonly meaning: string;
   /** Completes "must be …". */
   readonly rule: string;
+  /** Returns what to do instead, if a text that breaks the rule belongs to another key. */
+  readonly remedy?: (text: string) => string | undefined;
   /** Returns the value as Traffic Ops would send it, or undefined if it breaks the rule. */
   readonly read: (text: string) => Value | undefined;
   readonly range?: Range;
@@ -44,6 +46,8 @@ export interface Keys {
   readonly named: Readonly<Record<string, Key>>;
   /** Keys that start with a prefix, and go on with a name of the user's. */
   readonly prefixed?: Readonly<Record<string, Key>>;
+  /** What to do instead of an unknown key that people often try. */
+  readonly remedy?: (lowerCaseKey: string) => string | undefined;
   /** Keys that only hold anchors. */
   readonly ignored?: RegExp;
 }
@@ -106,7 +110,13 @@ const address = (meaning: string, rule: string, isValid: (text: string) => boole
   meaning,
   rule,
   read: (text) => (isValid(withoutMask(text)) && !text.includes('%') ? withoutMask(text) : undefined),
+  remedy: (text) => (isHost(text) && /[a-z]/i.test(text) ? 'for a host name, use the key fqdn' : undefined),
 });
+
+const addressRemedy = (key: string): string | undefined =>
+  /^(host(_?name)?|addr(ess)?|ip_?addr(ess)?|server|domain)$/.test(key)
+    ? 'use fqdn for a host name, or ip for an address'
+    : undefined;
 
 const ip = address('The IPv4 or IPv6 address.', 'an IP address', (text) => isIP(text) !== 0);
 const port = (meaning: string): Key => number(meaning, whole(1, 65_535));
@@ -175,6 +185,7 @@ export const CACHEGROUP_KEYS: Keys = {
 };
 
 export const CACHE_KEYS: Keys = {
+  remedy: addressRemedy,
   named: {
     ip,
     ip6: address('The IPv6 address, beside an IPv4 one.', 'an IPv6 address', isIPv6),
@@ -198,6 +209,7 @@ export const CACHE_KEYS: Keys = {
 };
 
 export const MONITOR_KEYS: Keys = {
+  remedy: addressRemedy,
   named: {
     ip,
     fqdn: fqdn('Replaces ip.'),

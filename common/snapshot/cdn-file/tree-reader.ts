@@ -15,6 +15,9 @@ const MAX_PROBLEMS = 10;
 /** Some rules take long for a longer value. Lists have no limit. */
 const MAX_VALUE_LENGTH = 8192;
 
+/** YAML takes such a text, like a JSON body or an IPv6 address in brackets, for a mapping or a list. */
+const QUOTE_ADVICE = 'put a value that starts with { or [ in single quotes';
+
 /** The keys of one mapping, in their proper spelling. */
 export interface Fields {
   /** The valid values. */
@@ -77,8 +80,7 @@ export class TreeReader {
       const { line } = entry;
       const [name, key] = lookUp(withoutHeaderValue(entry.key), keys, sections);
       const first = entries.get(name ?? '');
-      if (name === undefined)
-        this.refuse(line, unknownKey(entry.key, owner, [...Object.keys(keys.named), ...sections]));
+      if (name === undefined) this.refuse(line, unknownKey(entry.key, owner, keys, sections));
       else if (first !== undefined) this.refuse(line, `${owner} already has ${name} on line ${first.line}`);
       else {
         entries.set(name, entry);
@@ -107,7 +109,8 @@ export class TreeReader {
     if (value !== undefined) return value;
     const found = node.kind === 'text' ? ' has no value:' : ' is not a single value:';
     const shown = text === null ? found : key.isSecret ? '' : ` is ${quoted(text)}:`;
-    this.refuse(line, `${place}${shown} ${brokenRule(text ?? '', key.rule)}`);
+    const remedy = node.kind === 'text' ? key.remedy?.(text ?? '') : QUOTE_ADVICE;
+    this.refuse(line, `${place}${shown} ${brokenRule(text ?? '', key.rule)}${remedy ? `; ${remedy}` : ''}`);
     return undefined;
   }
 }
@@ -140,17 +143,17 @@ function lookUp(typed: string, { named, prefixed = {} }: Keys, sections: readonl
   return [];
 }
 
-function unknownKey(typed: string, owner: string, known: readonly string[]): string {
+function unknownKey(typed: string, owner: string, keys: Keys, sections: readonly string[]): string {
   if (isMeantAsHeader(typed))
     return `${owner} has the unknown key ${quoted(typed)}: in a profile, ${HEADER_ADVICE}`;
+  const known = [...Object.keys(keys.named), ...sections];
   const meant = closestName(typed, known);
   // Without a space, YAML takes the value for a part of the key. It may have a password.
   const [start = '', ...rest] = typed.split(/[:=]/);
   const advice =
     rest.length > 0
       ? 'put a colon and a space between key and value'
-      : meant === null
-        ? `its keys are ${someNames(known, 12, ', …')}`
-        : `did you mean ${meant}?`;
+      : (keys.remedy?.(typed.toLowerCase()) ??
+        (meant === null ? `its keys are ${someNames(known, 12, ', …')}` : `did you mean ${meant}?`));
   return `${owner} has the unknown key ${quoted(start)}: ${advice}`;
 }
