@@ -150,6 +150,8 @@ export const choice = <const Name extends string>(
 const PROTOCOLS = Object.keys(POLLING_PROTOCOLS) as PollingProtocol[];
 
 function locationOf(value: string): LogLocation {
-  if (value === 'stdout' || value === 'stderr' || value === 'null') return Object.freeze({ to: value });
-  return Object.freeze(value === '' ? { to: 'null' } : { to: 'file', path: value });
+  const to = value.trim().toLowerCase() || 'null';
+  return Object.freeze(
+    to === 'stdout' || to === 'stderr' || to === 'null' ? { to } : { to: 'file', path: value },
+  );
 }

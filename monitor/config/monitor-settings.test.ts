@@ -306,6 +306,16 @@ describe('null in traffic_monitor.cfg', () => {
   });
 });
 
+test('a log location ignores letter case and blanks, unless it is a path', () => {
+  const locations = ['STDOUT', ' stdout ', 'StdErr', 'NULL', ' ', './STDOUT'].map(
+    (location) => from({ log_location_info: location }).logs.info,
+  );
+  assert.deepEqual(locations, [
+    ...['stdout', 'stdout', 'stderr', 'null', 'null'].map((to) => ({ to })),
+    { to: 'file', path: './STDOUT' },
+  ]);
+});
+
 describe('traffic_monitor.cfg is refused', () => {
   const whole = 'must be a whole number, 1 or more and at most 2147483647';
   const cases: [why: string, key: string, value: unknown, says: string][] = [

@@ -78,16 +78,18 @@ describe('for an unknown key of a settings file', () => {
   }
 });
 
-test('an unknown key is a warning, unless it is a comment, and so is text that is not UTF-8', () => {
+test('an unknown key is a warning, unless it is a comment, and so are text that is not UTF-8 and a word for a log file', () => {
   const lines: string[] = [];
   const line =
     (level: string) =>
     (message: string): unknown =>
       lines.push(`${level}: ${message}`);
   const log = { error: line('error'), warning: line('warning'), info: line('info'), debug: line('debug') };
-  const monitor = { unknownKeys: ['max_event', '_comment', '//', 'comment 2', ''], garbledKeys: [] };
+  const logs = { info: { to: 'file', path: 'syslog' }, error: { to: 'file', path: 'error.log' } } as const;
+  const monitor = { unknownKeys: ['max_event', '_comment', '//', 'comment 2', ''], garbledKeys: [], logs };
   logUnknownKeys({ monitor, ops: { unknownKeys: ['port'], garbledKeys: ['password'] } }, log as Log);
   assert.deepEqual(lines, [
+    'warning: "log_location_info" of traffic_monitor.cfg is "syslog", so the log goes to a file of that name in the working folder: write "stdout", "stderr", "null" (off) or a path with a slash',
     'warning: the key "max_event" of traffic_monitor.cfg is unknown and ignored: did you mean "max_events"?',
     'info: the key "_comment" of traffic_monitor.cfg is unknown and ignored',
     'info: the key "//" of traffic_monitor.cfg is unknown and ignored',

@@ -1,5 +1,6 @@
 import type { Log } from '../../common/log.ts';
 import { differenceOf, lettersOf } from '../../common/spelling.ts';
+import type { LogLocation } from './key-kinds.ts';
 import { MONITOR_KEYS } from './monitor-keys.ts';
 import { OPS_KEYS } from './ops-settings.ts';
 import type { KeyWarnings } from './read-keys.ts';
@@ -37,8 +38,16 @@ function parameterFor(name: string): string {
 /** JSON has no comments, so users write them as keys. */
 const COMMENT = /^(?:[^a-z]|$)|comment/i;
 
-/** Warns about unknown keys. They are ignored, as in Go, so a misspelled key would silently have no effect. */
-export function logUnknownKeys({ monitor, ops }: Readonly<Record<'monitor' | 'ops', KeyWarnings>>, log: Log) {
+type Logs = Readonly<Record<string, LogLocation>>;
+
+interface CheckedKeys {
+  readonly monitor: KeyWarnings & { readonly logs?: Logs };
+  readonly ops: KeyWarnings;
+}
+
+/** Warns about unknown keys and doubtful values. Go accepts both, so a typo would silently do something else. */
+export function logUnknownKeys({ monitor, ops }: CheckedKeys, log: Log) {
+  logBareLocations(monitor.logs ?? {}, log);
   const files: [SettingsFile, KeyWarnings][] = [
     ['traffic_monitor.cfg', monitor],
     ['traffic_ops.cfg', ops],
@@ -54,6 +63,15 @@ export function logUnknownKeys({ monitor, ops }: Readonly<Record<'monitor' | 'op
       else log.warning(message);
     }
   }
+}
+
+/** Warns about a log location such as `syslog` or `off`, which is the name of a file. */
+function logBareLocations(logs: Logs, log: Log): void {
+  for (const [name, location] of Object.entries(logs))
+    if (location.to === 'file' && !/[/.]/.test(location.path))
+      log.warning(
+        `"log_location_${name}" of traffic_monitor.cfg is ${JSON.stringify(location.path)}, so the log goes to a file of that name in the working folder: write "stdout", "stderr", "null" (off) or a path with a slash`,
+      );
 }
 
 /** Suggests a replacement for an unknown key, or returns null. */
