@@ -76,7 +76,7 @@ const moment = object({
     available: integer(),
     down: integer(),
     outOfService: integer(),
-    unconfirmed: integer('Caches in their last known state, whether that was available or down.'),
+    unconfirmed: integer('Available caches in their last known state, which `available` leaves out.'),
     unknown: integer(),
   }),
   traffic: nullable(

@@ -160,6 +160,14 @@ export class CacheHours {
     return this.#hourMs === null ? this.#past : [...this.#past, this.#current(this.#hourMs, nowMs)];
   }
 
+  /** Returns the hour that includes a time, if it is recorded. */
+  hourAt(timeMs: number, nowMs: number): Hour | undefined {
+    this.#catchUp(nowMs);
+    const hourMs = hourOf(timeMs);
+    if (hourMs === this.#hourMs) return this.#current(hourMs, nowMs);
+    return this.#past.find((hour) => hour.timeMs === hourMs);
+  }
+
   /**
    * Takes each hour from the history that covers more of it.
    *

@@ -6,11 +6,19 @@ import type { Since } from '../api/shared-schemas.ts';
 import type { Change, ChangeKind } from '../api/web-ui-routes.ts';
 import { upFromOf } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { explain } from '../health/explain.ts';
 import { findingsOf } from '../health/findings.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 import { type PeerState, sinceAfter } from '../peers/peer-states.ts';
 import { CacheHours, DAY_MS, HOUR_MS, type Hour, type Uptime } from './availability.ts';
 import type { CacheValues } from './cache-columns.ts';
+import {
+  type CachegroupPeriod,
+  CachegroupPeriods,
+  FULL_PAUSE_MS,
+  PERIOD_KINDS,
+  type PeriodKind,
+} from './cachegroup-periods.ts';
 import { isDispute, isOutage, noLongerKept, type Reason, reasonOf } from './change.ts';
 import { ChangeLog, type LogData } from './change-log.ts';
 import { findChanges, NO_FILTER } from './incidents.ts';
@@ -37,6 +45,7 @@ export interface HistoryData extends LogData, TrendData {
   readonly watched: readonly Period[];
   readonly states: readonly KnownState[];
   readonly hours: readonly Hour[];
+  readonly periods: Readonly<Record<PeriodKind, readonly CachegroupPeriod[]>>;
 }
 
 /** Finds the caches of the CDN. */
@@ -61,6 +70,7 @@ export class CdnHistory {
   readonly trends = new Trends();
   readonly hours = new CacheHours();
   readonly watched = new WatchedTime();
+  readonly periods = { full: new CachegroupPeriods(FULL_PAUSE_MS), unconfirmed: new CachegroupPeriods(0) };
   readonly #inherited = new InheritedStates();
   /** The last state of each cache that is not simply up. */
   readonly #notUp = new Map<CacheName, ChangeKind>();
@@ -97,11 +107,12 @@ export class CdnHistory {
   /**
    * Logs peer and group events. Cache and delivery service events are skipped: they are only the local view.
    */
-  recordEvent({ timeMs, type, name, isAvailable, description }: AvailabilityEvent): void {
+  recordEvent({ timeMs, type, name, isAvailable, description, cause }: AvailabilityEvent): void {
     if (type !== 'PEER' && type !== 'DISTRIBUTED_PEER') return;
     const subject = type === 'PEER' ? 'peer' : 'group';
     const kind = isAvailable ? 'up' : 'down';
-    this.log.add({ timeMs, subject, name, cachegroup: null, kind, reason: description });
+    const why = { reason: description, cause: cause && explain(cause) };
+    this.log.add({ timeMs, subject, name, cachegroup: null, kind, ...why });
   }
 
   /** Logs the delivery services that have changed since the last call. */
@@ -139,7 +150,9 @@ export class CdnHistory {
 
   /** Call it while the monitor does not know the state of the CDN. */
   pause(): void {
-    if (this.watched.isWatching) this.hours.pause(this.watched.lastMs);
+    if (!this.watched.isWatching) return;
+    this.hours.pause(this.watched.lastMs);
+    for (const kind of PERIOD_KINDS) this.periods[kind].pause(this.watched.lastMs);
     this.watched.pause();
   }
 
@@ -198,6 +211,7 @@ export class CdnHistory {
     const span: Period = [Math.min(fromMs, nowMs - WEEK_MS), Math.max(toMs, nowMs) + MAX_STEP_MS];
     this.log.keepWithin(span);
     this.watched.keepWithin(span);
+    for (const kind of PERIOD_KINDS) this.periods[kind].keepWithin(span);
   }
 
   /** Collects the history. Later changes do not affect the result. */
@@ -211,12 +225,16 @@ export class CdnHistory {
       const since = this.serviceSince(name, isAvailable, nowMs);
       if (since !== null) states.push({ subject: 'service', name, isAvailable, since });
     }
-    if (this.watched.isWatching && !this.watched.hasJumped(nowMs)) this.watched.watch(nowMs);
+    if (this.watched.isWatching && !this.watched.hasJumped(nowMs)) {
+      this.watched.watch(nowMs);
+      for (const kind of PERIOD_KINDS) this.periods[kind].record(nowMs);
+    }
     const { points, weekPoints, samples } = this.trends;
     const own = {
       watched: this.watched.periods,
       states,
       hours: this.hours.hours(nowMs),
+      periods: { full: this.periods.full.all, unconfirmed: this.periods.unconfirmed.all },
       points,
       weekPoints,
       samples,
@@ -245,6 +263,8 @@ export class CdnHistory {
     const isUnsure = (timeMs: number): boolean =>
       isEarlierRun || (timeMs >= resumedMs && timeMs < Math.min(resumedMs + UNSURE_MS, nowMs - LAG_MS));
     yield* this.log.inherit(data, { own: this.watched, other, isUnsure });
+    for (const kind of PERIOD_KINDS)
+      yield this.periods[kind].inherit(data.periods[kind], this.watched.periods);
     this.watched.add(data.watched);
     const untilMs = other.endBefore(nowMs);
     this.#inherited.add(data.states, untilMs);

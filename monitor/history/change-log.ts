@@ -117,6 +117,11 @@ export class ChangeLog {
     return this.changes.length >= shortLength('changes') ? (this.changes[0]?.timeMs ?? 0) : 0;
   }
 
+  /** The time from which `changes` certainly lacks none, or 0. Only the older half of a full list is thinned out. */
+  get intactFromMs(): number {
+    return this.changes.at(-MAX_CHANGES / 2)?.timeMs ?? 0;
+  }
+
   /** Drops the per-cache lists of all other caches. */
   keepOnly(caches: { has(name: string): boolean }): void {
     keepOnly(this.#byCache, caches);

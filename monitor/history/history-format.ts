@@ -20,6 +20,7 @@ import {
 import { type CdnPoint, CHANGE_KINDS, type Change, SUBJECTS } from '../api/web-ui-routes.ts';
 import type { Hour } from './availability.ts';
 import { type CacheColumns, sharedNames } from './cache-columns.ts';
+import { type CachegroupPeriod, PERIOD_KINDS } from './cachegroup-periods.ts';
 import type { HistoryData } from './cdn-history.ts';
 import { MAX_DETAILS, MAX_REASON_LENGTH } from './change.ts';
 import type { KnownState } from './inherited-states.ts';
@@ -70,6 +71,10 @@ export function* historyLines(head: HistoryHead, data: HistoryData, afterMs = 0)
   yield* rows('changes', after(data.changes), rowOfChange);
   yield* rows('cacheChanges', after(data.cacheChanges), rowOfChange);
   yield* rows('omitted', [...data.omitted], (entry) => entry);
+  for (const kind of PERIOD_KINDS) {
+    const periods = data.periods[kind].filter(({ toMs }) => toMs >= afterMs);
+    yield* rows(kind, periods, (one) => [one.cachegroup, one.fromMs, one.toMs, one.peak, one.peakMs]);
+  }
   yield* rows('points', after(data.points), pointRow);
   yield* rows('weekPoints', after(data.weekPoints), pointRow);
   yield* columns('hour', after(data.hours, 3_600_000));
@@ -124,6 +129,7 @@ export class HistoryReader {
     weekPoints: [] as CdnPoint[],
     hours: [] as Hour[],
     samples: [] as CacheSample[],
+    periods: { full: [] as CachegroupPeriod[], unconfirmed: [] as CachegroupPeriod[] },
   };
   /** Equal texts share one string. */
   readonly #texts = new Map<string, string>();
@@ -174,6 +180,12 @@ export class HistoryReader {
     for (const key of ['changes', 'cacheChanges'] as const)
       for (const row of line[key] ?? []) data[key].push(...this.#change(row, writer));
     for (const [incident, count] of line.omitted ?? []) data.omitted.set(this.#text(incident), count);
+    for (const kind of PERIOD_KINDS)
+      for (const [name, fromMs, endMs, peak, peakMs] of line[kind] ?? []) {
+        const toMs = Math.min(endMs, this.#reading.latestMs);
+        if (fromMs <= toMs)
+          data.periods[kind].push({ cachegroup: this.#text(name), fromMs, toMs, peak, peakMs });
+      }
     for (const key of ['points', 'weekPoints'] as const)
       for (const row of line[key] ?? []) data[key].push(pointOf(row));
     const names = line.names?.map((name) => this.#text(name));

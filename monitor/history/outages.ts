@@ -1,8 +1,9 @@
-/** Finds the caches that have failed most, and the times in which nobody could tell. */
+/** Finds the caches that have failed most, the full cachegroups, and the times in which nobody could tell. */
 
 import { cacheName } from '../../common/ids.ts';
 import type { Availability } from '../api/cache-routes.ts';
 import type { Change, FailedCache, OutagesDocument } from '../api/web-ui-routes.ts';
+import { fullPeriodsIn } from './cachegroup-periods.ts';
 import type { Caches, CdnHistory } from './cdn-history.ts';
 import { isOutage, withCause } from './change.ts';
 
@@ -65,22 +66,42 @@ export function unknownCaches(
 
 /** Finds the periods of the last `spanMs` in which this monitor, or every monitor, had no verdicts for routers. */
 export function timesWithoutVerdicts(
-  { log, watched }: Pick<CdnHistory, 'log' | 'watched'>,
+  history: Pick<CdnHistory, 'log' | 'watched'>,
   spanMs: number,
   nowMs: number,
 ): OutagesDocument['withoutVerdicts'] {
+  const periods = periodsWithoutVerdicts(history, nowMs).filter(
+    ({ toMs }) => (toMs ?? nowMs) > nowMs - spanMs,
+  );
+  return { count: periods.length, first: periods.slice(0, MAX_LISTED) };
+}
+
+/** Returns all such periods, newest first. */
+export function periodsWithoutVerdicts(
+  { log, watched }: Pick<CdnHistory, 'log' | 'watched'>,
+  nowMs: number,
+): OutagesDocument['withoutVerdicts']['first'] {
   const entries = log.causes.filter(({ subject, timeMs }) => subject === 'monitor' && timeMs <= nowMs);
   const periodOf = ({ name, kind, timeMs, reason, incident, seenBy }: Change, next: Change | undefined) => {
     if (kind !== 'no-verdicts' || (seenBy !== undefined && watched.includes(timeMs))) return [];
     // The entries of another monitor stop when this one begins to watch, so their end may be missing.
     const resumedMs = seenBy && watched.periods.find(([fromMs]) => fromMs > timeMs)?.[0];
     const endMs = Math.min(next?.timeMs ?? Number.POSITIVE_INFINITY, resumedMs || Number.POSITIVE_INFINITY);
-    if (endMs <= nowMs - spanMs) return [];
     return { monitor: name, fromMs: timeMs, toMs: Number.isFinite(endMs) ? endMs : null, reason, incident };
   };
   const sorted = entries.sort((a, b) => a.timeMs - b.timeMs);
-  const periods = [...Map.groupBy(sorted, ({ name }) => name).values()]
+  return [...Map.groupBy(sorted, ({ name }) => name).values()]
     .flatMap((own) => own.flatMap((entry, at) => periodOf(entry, own[at + 1])))
     .sort((a, b) => b.fromMs - a.fromMs);
-  return { count: periods.length, first: periods.slice(0, MAX_LISTED) };
+}
+
+/** Finds the periods of the last `spanMs` in which a cachegroup was at least nearly full. */
+export function fullCachegroups(
+  { periods }: CdnHistory,
+  spanMs: number,
+  nowMs: number,
+): OutagesDocument['full'] {
+  const all = fullPeriodsIn(periods.full, [nowMs - spanMs, nowMs]);
+  const highest = all.toSorted((a, b) => b.peakUse - a.peakUse).slice(0, MAX_RANKED);
+  return { count: all.length, first: highest.sort((a, b) => b.fromMs - a.fromMs) };
 }

@@ -7,8 +7,9 @@ import { shownValues } from './cache-values.ts';
 import { failedPolls } from './failed-polls.ts';
 import type { Route } from './http/app.ts';
 import { textError } from './http/reply.ts';
+import { refusalOf } from './refusal.ts';
 import type { Served } from './served.ts';
-import { usageOf } from './usage.ts';
+import { fullCachegroupsOf, usageOf } from './usage.ts';
 
 /** A slow disk delays the end of the process by at most this long. */
 const MAX_STOP_MS = 5000;
@@ -44,6 +45,8 @@ export class HistoryService {
       failedPolls: () => failedPolls(served.states.sorted),
       valuesOf: ({ state }) => shownValues(served, state),
       usage: () => usageOf(served),
+      fullCachegroups: (usage) => fullCachegroupsOf(served, usage),
+      refusalReason: () => refusalOf(served)?.reason ?? null,
       // Statistics bring the traffic of all caches with every stat interval.
       valuesIntervalMs: () =>
         served.settings().monitor.statPolling ? 0 : (served.groups?.values.othersIntervalMs ?? 0),

@@ -1,11 +1,25 @@
 import type { Usage } from '../api/web-ui-routes.ts';
 import { limitKbpsOf } from '../fleet/values/traffic-limit.ts';
-import { cdnLoadOf, type MeasuredCache } from '../ui/page/capacity.ts';
+import { cdnLoadOf, loadsByCachegroup, type MeasuredCache, NEARLY_FULL, useOf } from '../ui/page/capacity.ts';
 import type { Condition } from '../ui/page/types.ts';
 import { shownValues } from './cache-values.ts';
 import type { Served } from './served.ts';
 
 export function usageOf(served: Served): Usage {
+  const { sums, caches } = measure(served);
+  return { ...sums, ...cdnLoadOf(caches) };
+}
+
+/** Returns the use of each cachegroup that is at least nearly full. It counts again only if `usage` names too few. */
+export function fullCachegroupsOf(served: Served, { full }: Usage): ReadonlyMap<string, number> {
+  const uses =
+    full.count === full.first.length
+      ? full.first
+      : loadsByCachegroup(measure(served).caches).map((load) => ({ name: load.name, use: useOf(load) ?? 0 }));
+  return new Map(uses.filter(({ use }) => use >= NEARLY_FULL).map(({ name, use }) => [name, use]));
+}
+
+function measure(served: Served) {
   const sums = { kbps: 0, capacityKbps: 0, availableCapacityKbps: 0 };
   const caches: MeasuredCache[] = [];
   for (const { state, isAvailable } of served.combined.sorted) {
@@ -25,7 +39,7 @@ export function usageOf(served: Served): Usage {
       limitKbps: limitKbpsOf(state.monitored, values),
     });
   }
-  return { ...sums, ...cdnLoadOf(caches) };
+  return { sums, caches };
 }
 
 function conditionOf(isAvailable: boolean, status: string, hasVerdict: boolean): Condition {

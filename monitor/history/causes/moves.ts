@@ -1,4 +1,5 @@
 import type { ChangeKind } from '../../api/web-ui-routes.ts';
+import type { Explanation } from '../../health/explanation.ts';
 import type { NewChange } from '../change.ts';
 import { oneLine, someNames } from './texts.ts';
 
@@ -26,33 +27,35 @@ export function movesBetween(
   return [...after].flatMap(([name, is]) => {
     const was = before.get(name);
     return (was === undefined ? [] : movesOf(was, is)).map(
-      ([kind, reason]): NewChange => ({
+      ([kind, reason, move]): NewChange => ({
         timeMs,
         subject: 'cachegroup',
         name,
         cachegroup: name,
         kind,
         reason: oneLine(reason),
+        ...(move && { cause: { summary: oneLine(reason), move } }),
       }),
     );
   });
 }
 
-type Move = readonly [kind: ChangeKind, reason: string];
+type Move = readonly [kind: ChangeKind, reason: string, move?: Explanation['move']];
 
 function movesOf(was: Polling, is: Polling): Move[] {
   const hasMoved = was.groups.join() !== is.groups.join();
   const [from, to] = [someNames(was.groups), someNames(is.groups)];
   if (is.failover !== undefined) {
     const { homes, cause, isOld } = is.failover;
-    if (was.failover !== undefined) return hasMoved ? [['failover', `from ${from} to ${to}: ${cause}`]] : [];
-    return isOld ? [] : [['failover', `from ${someNames(homes)} to ${to}: ${cause}`]];
+    if (was.failover === undefined ? isOld : !hasMoved) return [];
+    const move = { from: was.failover === undefined ? someNames(homes) : from, to, why: oneLine(cause) };
+    return [['failover', `from ${move.from} to ${to}: ${cause}`, move]];
   }
   if (was.failover !== undefined) {
     const { homes } = was.failover;
     const owners = is.next === undefined ? is.groups : [is.next];
     return owners.some((group) => homes.includes(group))
-      ? [['failback', `from ${from} back to ${someNames(owners)}`]]
+      ? [['failback', `from ${from} back to ${someNames(owners)}`, { from, to: someNames(owners) }]]
       : [['handover', `from ${someNames(homes)} to ${someNames(owners)}: this ends the failover`]];
   }
   const moves: Move[] = [];

@@ -43,7 +43,10 @@ const NO_DATA: HistoryData = {
   weekPoints: [],
   hours: [],
   samples: [],
+  periods: { full: [], unconfirmed: [] },
 };
+
+const revisionOf = ({ log, periods }: CdnHistory): number => log.revision + periods.full.revision;
 
 export interface KeeperOptions {
   readonly history: CdnHistory;
@@ -117,7 +120,7 @@ export class HistoryKeeper {
       }
     const { atMs, revision, bytes, problem } = this.#saved;
     const hasFailed = problem !== null;
-    const isBehind = hasFailed || revision !== history.log.revision;
+    const isBehind = hasFailed || revision !== revisionOf(history);
     const soonMs = hasFailed ? SAVE_MS.afterFailure : SAVE_MS.afterChange;
     const waitMs = isBehind && !isShortOfCpu() ? soonMs : SAVE_MS.always;
     if (this.#saving === null && nowMs - atMs >= Math.max(waitMs, bytes / SAVE_BYTES_PER_MS))
@@ -179,7 +182,7 @@ export class HistoryKeeper {
     const { history, log, onWrite } = this.#options;
     const file = this.#file;
     if (file === null || !this.#isLoaded) return Promise.resolve();
-    const attempt = { atMs: nowMs, revision: history.log.revision };
+    const attempt = { atMs: nowMs, revision: revisionOf(history) };
     this.#saving = writeHistoryFile(file, this.lines())
       .then(
         (bytes) => ({ bytes, problem: null }),

@@ -13,7 +13,8 @@ for (const jumpMs of [-2 * HOUR_MS, 30 * 24 * HOUR_MS]) {
     apply([]);
     const served = {
       ...{ cdnHistory: history, combined, states, groups: null },
-      ...{ peering: { quorumProblem: () => null }, gateClosedReason: () => null },
+      ...{ refusalReason: () => null, gateClosedReason: () => null },
+      fullCachegroups: () => new Map(),
       usage: () => ({}),
       healthIntervalMs: () => HOUR_MS,
       valuesIntervalMs: () => 0,
@@ -37,7 +38,7 @@ it('with rare polls, the history has all its points and all the uptime, from a f
   let counts = 0;
   const served = {
     ...{ cdnHistory: history, combined, states, groups: null },
-    ...{ peering: { quorumProblem: () => null }, gateClosedReason: () => null },
+    ...{ refusalReason: () => null, gateClosedReason: () => null, fullCachegroups: () => new Map() },
     ...{ healthIntervalMs: () => 300_000, valuesIntervalMs: () => 0 },
     usage: () => ({ kbps: ++counts }),
     valuesOf: () => ({ kbps: 1, loadAverage: 1 }),

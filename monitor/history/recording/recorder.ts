@@ -2,7 +2,6 @@ import type { DeliveryServiceId } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
 import type { Usage } from '../../api/web-ui-routes.ts';
 import type { DistributedMode } from '../../fleet/distributed-mode.ts';
-import type { Peering } from '../../fleet/peering/peering.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedCache, CombinedStates } from '../../peers/combined-states.ts';
 import { Recount } from '../../peers/recount.ts';
@@ -21,23 +20,26 @@ export interface RecorderSource {
   readonly states: Pick<CacheStates, 'changeRevision' | 'polledLocally'>;
   readonly combined: CombinedStates;
   readonly statistics: Statistics;
-  readonly peering: Pick<Peering, 'quorumProblem'>;
   readonly groups:
     | (Pick<DistributedMode, 'isUnknown'> & { readonly blindness: { readonly reason: string | null } })
     | null;
   readonly monitorName: () => string;
   readonly gateClosedReason: () => string | null;
+  /** Returns why routers get no answer, or null if they get one. */
+  readonly refusalReason: () => string | null;
   readonly healthIntervalMs: () => number;
   /** Returns the time in which the values of other monitors' caches are replaced, or 0 if there are none. */
   readonly valuesIntervalMs: () => number;
   readonly failedPolls: () => string | null;
   readonly valuesOf: (cache: CombinedCache) => CacheValues;
   readonly usage: () => Usage;
+  /** Returns the use of each cachegroup that is at least nearly full. `usage` names only the first few. */
+  readonly fullCachegroups: (usage: Usage) => ReadonlyMap<string, number>;
 }
 
 /**
- * Adds the parts of the history that no event reports: trends, uptime, changes of delivery services, and the times
- * without verdicts.
+ * Adds the parts of the history that no event reports: trends, uptime, full cachegroups, changes of delivery
+ * services, and the times without verdicts.
  */
 export class HistoryRecorder {
   readonly #source: RecorderSource;
@@ -73,7 +75,7 @@ export class HistoryRecorder {
 
   /** Records what is due. Call it every `TICK_MS`. */
   record(nowMs: number, monotonicNowMs: number): void {
-    const { cdnHistory, combined, peering, groups, gateClosedReason } = this.#source;
+    const { cdnHistory, combined, groups, gateClosedReason, refusalReason } = this.#source;
     const [closed, { watched }] = [gateClosedReason() ?? groups?.blindness.reason ?? null, cdnHistory];
     const hasJumped = watched.hasJumped(nowMs);
     if (hasJumped)
@@ -86,14 +88,14 @@ export class HistoryRecorder {
       this.#dueMs = null;
       for (const recount of Object.values(this.#recounts)) recount.reset();
     } else this.#watch(nowMs, monotonicNowMs);
-    this.#withoutVerdicts.record(closed ?? peering.quorumProblem(), nowMs, monotonicNowMs);
+    this.#withoutVerdicts.record(refusalReason(), nowMs, monotonicNowMs);
     if (closed === null || !this.#withoutVerdicts.isOngoing || monotonicNowMs < this.#unknownDueMs) return;
     this.#unknownDueMs = monotonicNowMs + CDN_STEP_MS;
     cdnHistory.recordUptime(combined, () => null, nowMs);
   }
 
   #watch(nowMs: number, monotonicNowMs: number): void {
-    const { cdnHistory, combined, healthIntervalMs, valuesOf, usage } = this.#source;
+    const { cdnHistory, combined, healthIntervalMs, valuesOf } = this.#source;
     this.#unknownDueMs = 0;
     // Traffic is a rate, so the first polls have none.
     const firstPointMs = monotonicNowMs + Math.min(CDN_STEP_MS, 2 * healthIntervalMs());
@@ -107,14 +109,18 @@ export class HistoryRecorder {
     cdnHistory.watched.watch(nowMs);
     cdnHistory.recordServices(combined.deliveryServices, (id) => this.#whyDown(id), nowMs);
     if (isDue('uptime', CDN_STEP_MS)) this.#recordUptime(nowMs, monotonicNowMs);
-    if (isDue('cdn', CDN_STEP_MS)) {
-      if (this.#recounts.cdn.isDue(monotonicNowMs))
-        cdnHistory.trends.addCdnPoint(combined.sorted, usage(), nowMs);
-      else cdnHistory.trends.repeatCdnPoint(nowMs);
-    }
+    if (isDue('cdn', CDN_STEP_MS)) this.#recordUsage(nowMs, monotonicNowMs);
     if (!isDue('caches', cacheStepMs(combined.sorted.length))) return;
     cdnHistory.trends.addCachePoints(combined.sorted, valuesOf, nowMs);
     cdnHistory.expire(combined, nowMs);
+  }
+
+  #recordUsage(nowMs: number, monotonicNowMs: number): void {
+    const { cdnHistory, combined, usage, fullCachegroups } = this.#source;
+    const current = this.#recounts.cdn.isDue(monotonicNowMs) ? usage() : undefined;
+    if (current === undefined) cdnHistory.trends.repeatCdnPoint(nowMs);
+    else cdnHistory.trends.addCdnPoint(combined.sorted, current, nowMs);
+    cdnHistory.periods.full.record(nowMs, current && fullCachegroups(current));
   }
 
   /** The caches that this monitor polls may have new peaks sooner than the others. */
@@ -126,13 +132,17 @@ export class HistoryRecorder {
     const sorted = isAllDue
       ? combined.sorted
       : states.polledLocally.flatMap(({ monitored }) => combined.get(monitored.name) ?? []);
+    const unconfirmed = new Map<string, number>();
     const knownValues = (cache: CombinedCache): CacheValues | null => {
       if (!groups?.isUnknown(cache.monitored.name)) return valuesOf(cache);
+      const { cachegroup, status } = cache.monitored.server;
+      if (status === 'REPORTED') unconfirmed.set(cachegroup, (unconfirmed.get(cachegroup) ?? 0) + 1);
       // It may be confirmed again without a new verdict.
       this.#recounts.uptime.reset();
       return null;
     };
     cdnHistory.recordUptime({ sorted, get: (name) => combined.get(name) }, knownValues, nowMs);
+    cdnHistory.periods.unconfirmed.record(nowMs, unconfirmed);
   }
 
   #whyDown(id: DeliveryServiceId): string {

@@ -1,12 +1,19 @@
 import type { OutagesDocument, Trends } from '../../api/web-ui-routes.ts';
 import { DAY_MS } from '../../history/availability.ts';
-import { rankOutages, timesWithoutVerdicts, unknownCaches } from '../../history/outages.ts';
+import { fullCachegroups, rankOutages, timesWithoutVerdicts, unknownCaches } from '../../history/outages.ts';
 import { WEEK_MS } from '../../history/watched-time.ts';
 import type { Route } from '../http/app.ts';
 import type { BodySource, CachedResponse } from '../http/cached-response.ts';
 import { json, textError } from '../http/reply.ts';
 import type { Served } from '../served.ts';
-import { availabilityReply, changesReply, coverageOf, incidentsReply, latestIncidents } from './history.ts';
+import {
+  availabilityReply,
+  changesReply,
+  coverageOf,
+  incidentsReply,
+  latestIncidents,
+  momentReply,
+} from './history.ts';
 
 type Cached = (revision: () => number, build: BodySource['build']) => CachedResponse;
 
@@ -28,6 +35,7 @@ export function historyRoutes(
         ...rankOutages(cdnHistory, combined, spanMs, Date.now()),
         unknown: unknownCaches(cdnHistory, combined, spanMs, Date.now()),
         withoutVerdicts: timesWithoutVerdicts(cdnHistory, spanMs, Date.now()),
+        full: fullCachegroups(cdnHistory, spanMs, Date.now()),
         ...coverageOf(cdnHistory),
       } satisfies OutagesDocument),
     );
@@ -38,6 +46,7 @@ export function historyRoutes(
     ),
     open('/api/changes', ({ query }) => changesReply(query, cdnHistory)),
     open('/api/availability', ({ query }) => availabilityReply(query, cdnHistory, Date.now())),
+    open('/api/moment', ({ query }) => momentReply(query, cdnHistory, combined)),
     open('/api/trends', byRange({ '6h': trends('6h'), '7d': trends('7d') })),
     open('/api/outages', byRange({ '7d': outages(WEEK_MS), '24h': outages(DAY_MS) })),
   ];

@@ -1,7 +1,7 @@
 import { type HourlyAvailability, MAX_NAMED_CACHES } from '../../api/cache-routes.ts';
 import type { Change, Incident, IncidentsDocument } from '../../api/web-ui-routes.ts';
 import { firstHourOfDay } from '../../history/availability.ts';
-import type { CdnHistory } from '../../history/cdn-history.ts';
+import type { Caches, CdnHistory } from '../../history/cdn-history.ts';
 import { withCause } from '../../history/change.ts';
 import {
   type ChangeFilter,
@@ -10,6 +10,7 @@ import {
   hasWords,
   NO_FILTER,
 } from '../../history/incidents.ts';
+import { momentOf } from '../../history/moment/moment.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
@@ -68,6 +69,23 @@ export function availabilityReply(query: Query, { hours }: Pick<CdnHistory, 'hou
   return json(
     JSON.stringify({ fromMs: firstHourOfDay(nowMs), toMs: nowMs, caches } satisfies HourlyAvailability),
   );
+}
+
+/** `/api/moment`. It is built while it is streamed, so the limits for large responses apply. */
+export function momentReply(query: Query, history: CdnHistory, caches: Caches): Reply {
+  const at = query.get('at')?.[0] ?? '';
+  if (!/^\d{1,15}$/.test(at)) return textError(400, '"at" must be a time in ms since 1970');
+  function* pieces(): Generator<string> {
+    const work = momentOf(history, caches, Number(at), Date.now());
+    let step = work.next();
+    for (; !step.done; step = work.next()) yield '';
+    const { table, ...rest } = step.value;
+    const { rows, ...head } = table;
+    yield `${JSON.stringify(rest).slice(0, -1)},"table":${JSON.stringify(head).slice(0, -1)},"rows":`;
+    yield* coalesced(arrayParts(rows, (row) => row));
+    yield '}}';
+  }
+  return json({ pieces: pieces() });
 }
 
 interface ListQuery {
