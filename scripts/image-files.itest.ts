@@ -4,9 +4,15 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { until } from '../common/testing/waiting.ts';
+import { BackgroundProgram } from '../e2e/api/background-program.ts';
+import { singleCommands } from '../e2e/documents/document-commands.ts';
+import { commandsOf } from '../e2e/documents/runners.ts';
+import { freePort } from '../sim/listening.ts';
 import { basePackages, writeImageBase } from './image-base.ts';
 import { writeImageFiles } from './image-files.ts';
 import { listPrograms } from './image-programs.ts';
+import { readProjectFile } from './project-files.ts';
 
 describe('the image', () => {
   const image = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-image-files-'));
@@ -78,5 +84,46 @@ describe('the image', () => {
       .filter((file) => !isLink(file))
       .map((file) => (fs.statSync(path.join(image, file)).mode & 0o777).toString(8));
     assert.deepEqual(new Set(modes), new Set(['755', '644']));
+  });
+
+  // No Docker engine runs here. So the image is the root of a process, which also has none of the machine's libraries.
+  const skip = process.getuid?.() !== 0 && 'needs root';
+  test("runs a monitor and `status` with the arguments of the manual's `docker run`", { skip }, async (t) => {
+    const port = await freePort();
+    const [prepare = '', run = '', exec = ''] = singleCommands(
+      commandsOf('scripts/image-files.itest.ts')[0]?.text ?? '',
+    );
+    const mounted = (folder: string) => `${image}${new RegExp(`--volume ${folder}:(/\\w+)`).exec(run)?.[1]}`;
+    const data = prepare.split(' ').at(-1) ?? '';
+    assert.equal(spawnSync('install', [...prepare.split(' ').slice(2, -1), mounted(data)]).status, 0);
+    fs.mkdirSync(mounted('/etc/cdn-monitor'));
+    fs.writeFileSync(
+      `${mounted('/etc/cdn-monitor')}/cdn.yaml`,
+      `name: my-cdn
+profiles: { default: { health.service.url: "http://\${hostname}:${port}/healthz" } }
+cachegroups: { london: { caches: { edge-1: { ip: 127.0.0.1 } } } }`,
+    );
+    const dockerfile = readProjectFile('Dockerfile');
+    const inImage = [`--userspec=${/^USER (.*)/m.exec(dockerfile)?.[1]}`, image];
+    const [node = '', ...flags]: string[] = JSON.parse(/^ENTRYPOINT (.*)/m.exec(dockerfile)?.[1] ?? '');
+    const [script, ...args] = run
+      .replace(/^.*operator:\S+ /, '')
+      .replace(':8080', `127.0.0.1:${port}`)
+      .split(' ');
+    const monitor = new BackgroundProgram(
+      'monitor',
+      'chroot',
+      [...inImage, node, ...flags, `/app/${script}`, ...args],
+      image,
+    );
+    monitor.start();
+    t.after(() => monitor.stop(0));
+    const status = [...inImage, ...exec.split(' ').slice(3), '--url', `http://127.0.0.1:${port}`];
+    await until('`status` to find all well', () => {
+      assert.ok(monitor.running, monitor.logTail);
+      return spawnSync('chroot', status).status === 0;
+    });
+    await monitor.stop(60_000);
+    assert.ok(fs.readdirSync(mounted(data)).some((name) => name.endsWith('.history')));
   });
 });

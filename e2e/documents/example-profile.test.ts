@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from 'js-yaml';
 import { readProjectFile } from '../../scripts/project-files.ts';
+import { codeIn } from './markdown.ts';
 
 const RECIPE = 'docs/guides/nginx-varnish-squid.md';
 
@@ -17,8 +18,40 @@ function profileIn(page: string): readonly string[] {
   return Object.entries(profiles.default).map(([name, value]) => `${name}: ${value}`);
 }
 
+interface Example {
+  readonly profiles: { readonly default: { readonly 'health.min.available.percent': number } };
+  readonly cachegroups: Readonly<
+    Record<
+      string,
+      {
+        readonly latitude?: number;
+        readonly longitude?: number;
+        readonly caches: Readonly<Record<string, { readonly status?: string }>>;
+      }
+    >
+  >;
+}
+
+const exampleIn = (page: string): Example =>
+  load(
+    codeIn(page, readProjectFile(page)).fences.find(({ text }) => text.startsWith('name: '))?.text ?? '',
+  ) as Example;
+
 for (const page of ['README.md', 'docs/guides/cdn-file.md', 'docs/guides/cdn-file-in-production.md']) {
   test(`${page} has the profile of ${RECIPE}`, () => assert.deepEqual(profileIn(page), recipe));
+
+  test(`the minimum in ${page} lets a threshold take one cache of each cachegroup down`, () => {
+    const { profiles, cachegroups } = exampleIn(page);
+    for (const [name, { caches }] of Object.entries(cachegroups)) {
+      const inService = Object.values(caches).filter(({ status }) => status === undefined).length;
+      assert.ok(100 * (inService - 1) >= profiles.default['health.min.available.percent'] * inService, name);
+    }
+  });
+
+  test(`the cachegroups in ${page} have a place on the map`, () => {
+    for (const [name, { latitude, longitude }] of Object.entries(exampleIn(page).cachegroups))
+      assert.ok(latitude !== undefined && longitude !== undefined, name);
+  });
 }
 
 test('the tutorial has a part of that profile', () => {

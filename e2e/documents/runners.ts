@@ -100,6 +100,11 @@ const selections = {
     documents: ['docs/guides/cdn-file-in-production.md'],
     programs: /^/,
   },
+  'scripts/image-files.itest.ts': {
+    form: 'block',
+    documents: ['docs/get-started/build-the-image.md'],
+    programs: /^sudo install /,
+  },
   'e2e/cluster/faults.itest.ts': {
     form: 'inline',
     documents: null,

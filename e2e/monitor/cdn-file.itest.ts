@@ -81,16 +81,24 @@ async function run(t: TestContext, ...args: string[]): Promise<[code: number | n
 
 const drained = (cdn: string): string => cdn.replace('edge-2: {', '$& status: ADMIN_DOWN,');
 
+const exampleIn = (page: string): string =>
+  codeIn(page, readProjectFile(page)).fences.find(({ text }) => text.startsWith('name: '))?.text ?? '';
+
+/** Serves a node_exporter's payload and a health location at an address. */
+async function serveCache(t: TestContext, ip: string, port: number, load: () => number): Promise<void> {
+  const counters = ['receive', 'transmit'].map((way) => `node_network_${way}_bytes_total{device="eth0"} 1\n`);
+  const server = createServer((_, response) => response.end(`node_load1 ${load()}\n${counters.join('')}`));
+  await once(server.listen(port, ip), 'listening');
+  t.after(() => server.close().closeAllConnections());
+}
+
 describe('a monitor with a CDN file', () => {
   it("starts with the README's file and command, and prints its address", async (t) => {
-    const example = codeIn('README.md', readProjectFile('README.md')).fences.find(({ text }) =>
-      text.startsWith('name: '),
-    );
     // A port that nothing uses keeps the polls away from this machine's own servers.
-    const text = example?.text
+    const text = exampleIn('README.md')
       .replaceAll('192.0.2.', '127.68.3.')
       .replace(/(?<=\{hostname\})(:9100)?/g, `:${await freePort()}`);
-    const file = folderFor(t)('cdn.yaml', text ?? '');
+    const file = folderFor(t)('cdn.yaml', text);
     const command = commandsOf('e2e/monitor/cdn-file.itest.ts')[0]
       ?.text.replace('cdn.yaml', file)
       .replace('~', path.dirname(file));
@@ -110,6 +118,25 @@ describe('a monitor with a CDN file', () => {
     assert.doesNotMatch(npm.logTail, /Traffic Ops|backup|loses the history/);
   });
 
+  it("takes an overloaded cache down with the README's file, and keeps both up if both are", async (t) => {
+    const [cachePort, port] = [await freePort(), await freePort()];
+    const loads = [1, 1];
+    for (const index of loads.keys())
+      await serveCache(t, `127.68.3.1${index}`, cachePort, () => loads[index] ?? 0);
+    const cdn = exampleIn('README.md')
+      .replaceAll('192.0.2.', '127.68.3.')
+      .replace(/(?<=\{hostname\})(:9100)?/g, `:${cachePort}`)
+      .replace('history.count', 'health.connection.timeout: 30s\n    $&');
+    const file = folderFor(t)('cdn.yaml', `${cdn}\nparameters: { health.polling.interval: 300 }`);
+    new MonitorChild(t, ['--cdn', file, '--listen', `127.0.0.1:${port}`]);
+    await untilCodes(port, { 'edge-1': 200, 'edge-2': 200, 'edge-3': 503 });
+    loads[0] = 30;
+    await untilCodes(port, { 'edge-1': 503, 'edge-2': 200 });
+    assert.match((await get(port, '/publish/CrStates')).text, /REPORTED - loadavg too high/);
+    loads[1] = 30;
+    await untilCodes(port, { 'edge-1': 200, 'edge-2': 200 });
+  });
+
   it('serves verdicts and targets, and follows edits', async (t) => {
     const [write, cdn, port] = [folderFor(t), await cdnFor(t), await freePort()];
     const file = write('cdn.yaml', cdn);
@@ -119,6 +146,8 @@ describe('a monitor with a CDN file', () => {
       ...{ 'edge-1?family=IPv4': 200, 'edge-1?family=ipv6': 503, 'edge-2?family=ipv6': 503 },
       ...{ '127.0.0.1': 200, '0:0::1': 503, '%5B::1%5D?family=ipv4': 200 },
       ...{ '': 400, 'edge-1?family=ipv5': 400, 'edge-1?famly=ipv6': 400 },
+      ...{ 'edge-1?expect=down': 503, 'edge-3?expect=DOWN': 200, 'edge-4?expect=down': 200 },
+      ...{ 'edge-1?expect=up': 200, 'edge-1?family=ipv6&expect=down': 200, 'edge-1?expect=no': 400 },
     });
     assert.match(
       monitor.stdout + monitor.stderr,

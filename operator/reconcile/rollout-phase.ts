@@ -10,8 +10,23 @@ import {
   type RunningPods,
 } from './running-pods.ts';
 
-/** See "The operator" in docs/internals/architecture.md. */
-export type Phase = 'Done' | 'Waiting' | 'Evicting' | 'Replacing' | 'Proving' | 'Stalled';
+/**
+ * The record is in the ConfigMap `rollout-tm-GROUP`. The operator keeps in memory only the reports that it compares,
+ * and evictions that the watch has not shown yet. A lasting gap goes into `status.stall`.
+ */
+export type Phase =
+  /** Nothing is left to replace. */
+  | 'Done'
+  /** Pods are outdated, or a new template is not accepted yet. */
+  | 'Waiting'
+  /** The record names a pod that still runs. */
+  | 'Evicting'
+  /** An evicted pod is ending or missing. Until a new template is accepted, any pod counts. */
+  | 'Replacing'
+  /** A new monitor exists, and has not passed the comparison. */
+  | 'Proving'
+  /** New monitors reach less, or the group is stalled and none of its new pods serves. */
+  | 'Stalled';
 
 /** The objects of a group, and what its status records. */
 export type StoredRollout = RunningPods & Partial<Pick<ResolvedGroup, 'stall' | 'stalledReason'>>;
