@@ -111,6 +111,7 @@ describe('a CDN without Traffic Ops, as the docs describe it', { skip }, () => {
     // The load is the machine's real one, and a busy machine answers late.
     cdn =
       `${onLoopback(recipeBlock('yaml', 'docs/guides/cdn-file.md'))}\nparameters: { health.polling.interval: 500 }`
+        .replace(/^.*edge-4.*\n?/m, '')
         .replace(':9100', `:${ports.exporter}`)
         .replace('/cache-health', `:${ports.cache}/cache-health`)
         .replace('loadavg: 25', 'loadavg: 10000\n    health.connection.timeout: 30000')
@@ -192,25 +193,10 @@ describe('a CDN without Traffic Ops, as the docs describe it', { skip }, () => {
     await servers.get('edge-2')?.stop(10_000);
     await untilAnswer('london', 'edge-1');
     await untilAnswer('paris', 'edge-1');
-    servers.get('edge-2')?.start();
   });
 
-  it('keeps clients served and caches scraped when all monitors have stopped', async () => {
+  it('keeps the dead and the drained cache out, and all scraped, while monitors are dead or refuse', async () => {
     await monitors[1]?.stop(0);
-    await until(
-      'all caches to be in the answer',
-      async () => {
-        const caches = await answerFor('london');
-        assert.notDeepEqual(caches, []);
-        return caches.length === ALL.length;
-      },
-      LIMIT_MS,
-    );
-    await untilEqual('all caches to serve', () => Promise.all(ALL.map(isServed)), [true, true, true]);
-    await untilScraped(...ALL);
-  });
-
-  it('keeps clients served while the only monitor is not ready', async () => {
     // It waits for an assignment that never comes.
     const config = write('waiting.cfg', JSON.stringify({ assignment_file: path.join(folder, 'none.json') }));
     const args = [
@@ -233,10 +219,24 @@ describe('a CDN without Traffic Ops, as the docs describe it', { skip }, () => {
       const metrics = await ask({ port: ports['tm-1'], path: '/metrics' }).catch(() => null);
       return Number(new RegExp(`${route}".*"503".* (\\d+)$`, 'm').exec(metrics?.text ?? '')?.[1] ?? 0);
     };
-    const isAsked = async () =>
-      (await refusals('cache-health')) >= 2 * ALL.length && (await refusals('targets')) >= 2;
+    // PowerDNS has the results of the first rounds when it starts the fourth.
+    const isAsked = async () => {
+      for (const client of ['london', 'paris'] as const)
+        assert.deepEqual(await answerFor(client), ['edge-1']);
+      return (await refusals('cache-health')) > 3 * ALL.length && (await refusals('targets')) >= 2;
+    };
     await until('PowerDNS and Prometheus to get 503', isAsked, LIMIT_MS);
-    assert.deepEqual(await answerFor('london'), ALL);
     await untilScraped(...ALL);
+  });
+
+  it('follows a monitor that is back', async () => {
+    servers.get('edge-2')?.start();
+    monitors[1]?.start();
+    await untilAnswer('paris', 'edge-1', 'edge-2');
+  });
+
+  it('answers with all caches if none is available', async () => {
+    await Promise.all([servers.get('edge-1')?.stop(10_000), servers.get('edge-2')?.stop(10_000)]);
+    await untilAnswer('london', ...ALL);
   });
 });

@@ -42,13 +42,18 @@ export const verdictRoutes: readonly RouteDescription[] = [
         'Only the verdict for this IP family. Default: that of the address, or either for a name.',
         family,
       ),
+      query(
+        'expect',
+        'With `down`, an unavailable or unknown cache gets 200, and an available one 503. A monitor that refuses routers still returns 503.',
+        oneOf(['up', 'down']),
+      ),
     ],
     body: text(),
     errors: {
       400: textError('A parameter is unknown or invalid.'),
       404: textError('No cache has this name or address.'),
     },
-    unavailable: ['The cache is unavailable.', NOT_READY, NO_QUORUM],
+    unavailable: ['The cache is not as expected.', NOT_READY, NO_QUORUM],
   },
   {
     path: '/api/targets',

@@ -11,9 +11,10 @@ import { statusText } from '../health/status-text.ts';
 import type { Route } from './http/app.ts';
 import { type Reply, textError, unavailable } from './http/reply.ts';
 import { decodedPath, quoted } from './http/url.ts';
-import { noVerdictsReason, type Served } from './served.ts';
+import { type RefusalSource, refusalOf } from './refusal.ts';
+import type { Served } from './served.ts';
 
-type Source = Pick<Served, 'states' | 'combined' | 'peering' | 'groups' | 'snapshots'>;
+type Source = RefusalSource & Pick<Served, 'states' | 'combined' | 'snapshots'>;
 type Index = ReadonlyMap<string, readonly CacheState[]>;
 
 const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
@@ -31,10 +32,10 @@ export function cacheHealthRoute(source: Source): Route {
   return {
     path: '/api/cache-health',
     isUrgent: true,
-    parameters: ['family'],
+    parameters: ['family', 'expect'],
     answer: ({ argument, query, ignored: [unknown] = [] }) => {
       if (unknown !== undefined)
-        return textError(400, `unknown parameter ${quoted(unknown)}; the only one is family`);
+        return textError(400, `unknown parameter ${quoted(unknown)}; the parameters are family, expect`);
       const typed = decodedPath(argument).replace(/^\[(.*)\]$/, '$1');
       if (typed === '') return textError(400, 'name the cache: /api/cache-health/NAME');
       const wanted = query.get('family')?.join(',');
@@ -42,15 +43,21 @@ export function cacheHealthRoute(source: Source): Route {
         wanted === undefined ? familyOf(typed) : FAMILIES.find((one) => one === wanted.toLowerCase());
       if (wanted !== undefined && family === undefined)
         return textError(400, `family is ${quoted(wanted)}: must be ipv4 or ipv6`);
-      const problem = noVerdictsReason(source);
-      if (problem !== null) return unavailable(problem);
+      const expected = query.get('expect')?.join(',') ?? 'up';
+      if (!/^(up|down)$/i.test(expected))
+        return textError(400, `expect is ${quoted(expected)}: must be up or down`);
+      const refusal = refusalOf(source);
+      if (refusal !== null) return unavailable(refusal.reason);
       // Caches may share an address. Clients can use it while one of them is available.
       const caches = find(typed);
       const cache = caches.find((one) => healthOf(source, one, family).status === 200) ?? caches[0];
+      const health = cache
+        ? healthOf(source, cache, family)
+        : textError(404, `no cache has the name or address ${quoted(typed)}`);
       return {
-        ...(cache
-          ? healthOf(source, cache, family)
-          : textError(404, `no cache has the name or address ${quoted(typed)}`)),
+        ...health,
+        // A health check sees only success or failure, so it needs this to tell "down" from a monitor that cannot know.
+        ...(expected.toLowerCase() === 'down' && { status: health.status === 200 ? 503 : 200 }),
         isPlain: true,
         headers: { 'Cache-Control': 'no-store' },
       };

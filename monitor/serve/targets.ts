@@ -9,12 +9,13 @@ import type { Route } from './http/app.ts';
 import { arrayParts, coalesced } from './http/pieces.ts';
 import { json, textError, unavailable } from './http/reply.ts';
 import { quoted } from './http/url.ts';
-import { noVerdictsReason, type Served } from './served.ts';
+import { refusalOf } from './refusal.ts';
+import type { Served } from './served.ts';
 
 const PARAMETERS = [...CACHE_FILTERS, 'port'];
 
 /** Prometheus keeps its last list if a request fails, so a monitor without verdicts must not send an empty one. */
-export const targetsRoute = ({ states, combined, peering, groups: others, snapshot }: Served): Route => ({
+export const targetsRoute = (served: Served): Route => ({
   path: '/api/targets',
   parameters: PARAMETERS,
   answer: ({ query, ignored: [unknown] = [] }) => {
@@ -26,12 +27,13 @@ export const targetsRoute = ({ states, combined, peering, groups: others, snapsh
     const port = query.get('port')?.join(',');
     if (port !== undefined && !(/^[1-9]\d{0,4}$/.test(port) && Number(port) <= 65_535))
       return textError(400, `port is ${quoted(port)}: must be a number from 1 to 65535`);
+    const { states, combined, snapshot } = served;
     const stateOf = (cache: CacheState): TableState =>
       tableState(cache, combined.get(cache.monitored.name)?.isAvailable ?? false);
     const passes = cacheFilter(query, stateOf);
     if (typeof passes === 'string') return textError(400, passes);
-    const problem = noVerdictsReason({ peering, groups: others });
-    if (problem !== null) return unavailable(problem);
+    const refusal = refusalOf(served);
+    if (refusal !== null) return unavailable(refusal.reason);
     const [current, caches] = [snapshot(), states.configured];
     const groups = function* () {
       for (const cache of caches) {

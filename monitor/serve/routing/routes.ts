@@ -34,7 +34,8 @@ import { monitorGroups, withContacts } from '../monitor-groups.ts';
 import { peerStates } from '../peer-states.ts';
 import { processStats } from '../process-stats.ts';
 import { marksOf } from '../protection-marks.ts';
-import { noVerdictsReason, type Served } from '../served.ts';
+import { refusalOf } from '../refusal.ts';
+import type { Served } from '../served.ts';
 import { servedCache } from '../statistics/cache-document.ts';
 import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from '../statistics/routes.ts';
 import { targetsRoute } from '../targets.ts';
@@ -138,7 +139,7 @@ export function createRoutes(served: Served): readonly Route[] {
       answer: ({ query, headers = {} }) => {
         // This monitor's own verdicts need no quorum.
         if (query.has('raw')) return json((FINDINGS_HEADER in headers ? rawWithFindings : raw).current());
-        const problem = query.has('local') ? peering.quorumProblem() : noVerdictsReason(served);
+        const problem = query.has('local') ? peering.quorumProblem() : (refusalOf(served)?.reason ?? null);
         const body = query.has('local') && served.groups !== null ? local : all;
         return problem === null ? json(body.current()) : unavailable(problem);
       },
