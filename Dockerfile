@@ -22,7 +22,7 @@ COPY --from=files /base/ /
 
 # The default is here and not at the ARG above, where buildah up to 1.28 mistakes the stage's name for an image.
 FROM ${BASE:-base}
-ARG VERSION=0.4.0
+ARG VERSION=0.5.0
 ARG REVISION=
 ARG CREATED=
 LABEL org.opencontainers.image.title="traffic-monitor-operator" \

@@ -1029,7 +1029,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -1049,7 +1049,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1061,7 +1061,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups:
@@ -1084,7 +1084,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
 rules:
@@ -1110,7 +1110,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 rules:
   - apiGroups:
       - trafficcontrol.cdn
@@ -1260,7 +1260,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1280,7 +1280,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
     app.kubernetes.io/component: operator
 spec:
   replicas: 2
@@ -1333,7 +1333,7 @@ spec:
                     app.kubernetes.io/component: operator
       containers:
         - name: operator
-          image: traffic-monitor-operator:0.4.0
+          image: traffic-monitor-operator:0.5.0
           imagePullPolicy: IfNotPresent
           args:
             - operator/main.ts
@@ -1351,7 +1351,7 @@ spec:
                 fieldRef:
                   fieldPath: spec.serviceAccountName
             - name: MONITOR_IMAGE
-              value: traffic-monitor-operator:0.4.0
+              value: traffic-monitor-operator:0.5.0
             - name: MONITOR_IMAGE_PULL_POLICY
               value: IfNotPresent
             - name: MONITOR_IMAGE_PULL_SECRETS
@@ -1421,7 +1421,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1471,7 +1471,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   policyName: traffic-control.traffic-monitor.pod-fields
   validationActions:

@@ -2,8 +2,8 @@ apiVersion: v2
 name: traffic-monitor
 description: Traffic Monitors of one CDN of Apache Traffic Control, in groups, with the operator that manages them
 type: application
-version: 0.4.0
-appVersion: 0.4.0
+version: 0.5.0
+appVersion: 0.5.0
 # The CRD has selectable fields, which API servers support from this version on.
 kubeVersion: ">=1.31.0-0"
 keywords: [cdn, traffic-control, traffic-monitor, operator]

@@ -38,7 +38,7 @@ export async function runChangingCommands(
   const service = `http://${routerServiceName(cdnName(cdn.world.cdn))}.${cluster.namespace}`;
   const adminShell = await AdminShell.open(cluster, {
     names: [
-      ['registry.example.net/traffic-monitor-operator:0.4.0', cluster.image.name],
+      ['registry.example.net/traffic-monitor-operator:0.5.0', cluster.image.name],
       ['http://traffic-monitor-my-cdn.traffic-control', service],
       ['http://OLD', service],
       ['traffic-control', spare],
