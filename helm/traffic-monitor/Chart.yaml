@@ -35,14 +35,14 @@ annotations:
         replicas: 3
   artifacthub.io/changes: |
     - kind: added
-      description: A map, a matrix of who reaches whom, availability bars and marks in the trends of the web UI
+      description: A time picker, response times, and each monitor's version and answer to routers in the web UI
     - kind: added
-      description: Caches by host name, protected exporters, and checks of the service URL's status, body and time
+      description: Crashed caches go down in a fraction of a second, and caches move only to addresses that answer
     - kind: added
-      description: Alerts for one dead cache, for expiring certificates and for CDN files that differ
-    - kind: added
-      description: Values for production, volumes that keep the history, and HTTPS for routers
+      description: Shared uplinks, client certificates for polls, and an alert for a monitor's expiring certificate
+    - kind: fixed
+      description: Alerts and dashboards count only monitors that answer routers
     - kind: changed
-      description: A monitor that is cut off from most of the CDN returns 503; see UPGRADE.md for all upgrade steps
+      description: The web UI has a port of its own; see UPGRADE.md for all upgrade steps
     - kind: security
-      description: Statuses and logs no longer show a URL's password that starts with a special character
+      description: The Ingress reaches only the web UI, and no client can ask in a dead group's name
