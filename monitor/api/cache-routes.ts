@@ -66,7 +66,9 @@ const columns = {
   heldFor: nullable(holdReason, 'Why a hold keeps the cache unavailable, if one does.'),
   ...errorShares,
   downFamily: nullable(family, 'The polled IP family over which an available cache is down.'),
-  isUnconfirmed: boolean('True for a last known state, which no monitor can confirm.'),
+  isUnconfirmed: boolean(
+    'True for a last known state, which no monitor can confirm, and for every available cache while this monitor refuses routers.',
+  ),
   peerReason: nullable(string('The reason that routers get if a peer takes the cache down.')),
   familyFailure: nullable(familyFailure, "Set if this monitor's polls fail over `downFamily`."),
   limitKbps: nullable(
@@ -76,6 +78,11 @@ const columns = {
   ),
   cause: nullable(cause, 'That of `reason`. Null if the cache is simply available.'),
   peerCause: nullable(cause, 'That of `peerReason`.'),
+  troubleSince: nullable(
+    since,
+    'Since when an available cache is unconfirmed, is kept, has lost a path or an IP family, or serves many 5xx. Null if it has no such trouble, or the start is unknown.',
+  ),
+  responseMs: nullable(number('Like `healthMs`, but null while no monitor gets an answer.')),
 };
 
 export const cacheTableFields = Object.keys(columns) as readonly (keyof CacheRow)[];

@@ -1,5 +1,5 @@
 /** The web UI's pages, and its routes about the whole CDN. */
-import { usingDummyTO } from './go-routes.ts';
+import { fullPeriod } from './moment-route.ts';
 import {
   BUSY,
   inPath,
@@ -10,6 +10,7 @@ import {
   text,
   textError,
 } from './operation.ts';
+import { overview } from './overview-route.ts';
 import {
   boolean,
   integer,
@@ -26,109 +27,6 @@ import {
 } from './shapes.ts';
 import { availabilityFields, cause, cdnPointFields, event, firstOf, since } from './shared-schemas.ts';
 
-const usage = object({
-  kbps: number('The traffic of the whole CDN.'),
-  capacityKbps: number('The link speed of all caches.'),
-  availableCapacityKbps: number('The link speed of the caches that routers may use.'),
-  demandKbps: number(
-    'The traffic that the available caches must carry, including what down caches still send.',
-  ),
-  usableKbps: number(
-    'The capacity of the measured, available caches: for each its `limitKbps`, and at most its link speed. The use is `demandKbps / usableKbps`.',
-  ),
-  unmeasured: integer('Caches whose traffic or capacity is unknown. They count in neither part of the use.'),
-  hasNoEdge: boolean('True if the CDN has edge caches and none is available.'),
-  full: firstOf(
-    object({ name: string(), use: number('At 1, the caches reach their limits.') }),
-    'The cachegroups that are at least nearly full, the fullest first.',
-  ),
-  failed: firstOf(string(), 'The cachegroups in which failures have left no cache.'),
-});
-
-const snapshotDate = nullable(timeMs('The date of the snapshot'));
-
-const overview = object({
-  monitor: string(),
-  version: string(),
-  cdn: string(),
-  trafficOps: string('Its URL. Empty with a CDN file.'),
-  cdnFile: nullable(string('The CDN file or its ConfigMap, if that replaces Traffic Ops.')),
-  differingFiles: list(
-    string(),
-    'One monitor for each other copy of the CDN file, if copies keep differing.',
-  ),
-  nameProblems: list(string(), 'Failing lookups, and addresses that differ from DNS or other monitors.'),
-  isTrafficOpsReachable: boolean(),
-  trafficOpsError: nullable(string()),
-  usingDummyTO,
-  startedMs: timeMs('The start of the monitor'),
-  nowMs: timeMs("The monitor's clock"),
-  closedBecause: nullable(string('Why the monitor is not ready, or null if it is.')),
-  quorumProblem: nullable(
-    string(
-      'Why routers get no states, or null. The monitor lacks its quorum, or knows too little of the CDN.',
-    ),
-  ),
-  uplinkProblem: nullable(
-    string('Why silent cachegroups keep their last states, or null. Routers may still get these states.'),
-  ),
-  statPolling: boolean(),
-  healthIntervalMs: number(),
-  snapshot: nullable(
-    object({
-      source: oneOf(['traffic-ops', 'file', 'backup']),
-      dateMs: snapshotDate,
-      acceptedMs: nullable(timeMs('The time at which it was last accepted')),
-    }),
-    'The snapshot in force.',
-  ),
-  heldSnapshot: nullable(
-    object({
-      dateMs: snapshotDate,
-      sinceMs: timeMs('The start of the hold'),
-      untilMs: nullable(
-        number('Its end in ms since 1970, or null if it lasts until Traffic Ops is corrected.'),
-      ),
-      reason: string(),
-    }),
-    'A newer snapshot that is held back because it loses many caches.',
-  ),
-  refusedSnapshot: nullable(
-    object({ sinceMs: timeMs('The first refusal'), reason: string() }),
-    'A snapshot that cannot be used.',
-  ),
-  pollTimeoutMs: integer('`http_timeout_ms`'),
-  alertmanagerUrl: nullable(string()),
-  caches: object({
-    all: integer(),
-    available: integer(),
-    down: integer('`REPORTED` caches that routers may not use.'),
-    outOfService: integer('Caches whose status in Traffic Ops forbids use.'),
-    unpolled: integer('Caches without a verdict.'),
-  }),
-  disputed: integer('Caches on which monitors or groups disagree.'),
-  unconfirmed: integer('Caches whose state is only the last known one.'),
-  protection: object({
-    kept: integer('Caches that a minimum keeps available.'),
-    held: integer('Caches that a hold keeps unavailable, including ejected ones.'),
-    outliers: integer('Caches with far more 5xx than their cachegroup, including ejected ones.'),
-  }),
-  lastResultAgeMs: nullable(number('The age of the last poll or received verdict.')),
-  failedPolls: nullable(
-    string("What this monitor's polls return, if all of them fail and its own network may be the cause."),
-  ),
-  routers: object({
-    ageMs: nullable(
-      integer('The age of the last request of a router to any monitor that reports to this one.'),
-    ),
-    monitor: nullable(string('The monitor that got it.')),
-    addresses: firstOf(string(), 'The routers that have asked this monitor in the last 15 s.'),
-  }),
-  bandwidthKbps: number('As in `/api/bandwidth-kbps`.'),
-  capacityKbps: number('The speed of the monitored interfaces of the same caches.'),
-  usage: named('Usage', usage, 'How full the CDN is.'),
-});
-
 const service = named(
   'DeliveryService',
   object({
@@ -139,6 +37,7 @@ const service = named(
     reason: string('The error from its statistics, or empty.'),
     caches: integer(),
     cachesAvailable: integer(),
+    cachesUnconfirmed: integer('How many of the available caches are unconfirmed.'),
     cachesDown: firstOf(string(), '`REPORTED` caches that are not available.'),
     kbps: nullable(number('Null without `stat_polling`.')),
     tps: nullable(number('Responses per second. Null without `stat_polling`.')),
@@ -254,6 +153,7 @@ const outages = object({
     }),
     'The periods in which this monitor, or every monitor, had no verdicts for routers. Newest first.',
   ),
+  full: firstOf(fullPeriod, 'When cachegroups were nearly full: the 100 highest peaks, newest first.'),
   historyFromMs: matches.historyFromMs,
   historyGaps: matches.historyGaps,
 });
@@ -384,8 +284,7 @@ export const pageRoutes: readonly RouteDescription[] = [
   },
 ];
 
-export type Overview = TypeOf<typeof overview>;
-export type Usage = TypeOf<typeof usage>;
+export type { Overview, Usage } from './overview-route.ts';
 export type DeliveryService = TypeOf<typeof service>;
 export type SubjectKind = TypeOf<typeof subject>;
 export type ChangeKind = TypeOf<typeof changeKind>;

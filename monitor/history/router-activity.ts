@@ -2,8 +2,12 @@
 
 import type { Overview } from '../api/web-ui-routes.ts';
 
-/** A client counts as a router when it asks again within this time, so a single `curl` does not. */
+/** A client counts as a router when it asks again within this time. */
 const ROUTER_MS = 60_000;
+
+/** People run these tools, but so do scripts that feed a router. They count once they keep asking for `SCRIPT_MS`. */
+const HAND_TOOLS = /^(curl|Wget|HTTPie)\//;
+const SCRIPT_MS = 600_000;
 
 /** Its address is listed for this long. */
 const LISTED_MS = 15_000;
@@ -20,10 +24,17 @@ export type Routers = NonNullable<Overview['routers']>;
 /** The last request, as monitors pass it on. */
 export type RouterRow = readonly [monitor: string, ageMs: number];
 
+interface Client {
+  /** The first and the last of its requests that are less than `ROUTER_MS` apart. */
+  readonly firstMs: number;
+  readonly timeMs: number;
+  readonly isRouter: boolean;
+}
+
 export class RouterActivity {
   readonly #self: () => string;
   /** The last request of each client, least recent first. */
-  readonly #clients = new Map<string, { readonly timeMs: number; readonly isRouter: boolean }>();
+  readonly #clients = new Map<string, Client>();
   /** `monitor` is null for this one. */
   #last: { readonly monitor: string | null; readonly timeMs: number } | null = null;
 
@@ -31,10 +42,14 @@ export class RouterActivity {
     this.#self = self;
   }
 
-  asked(address: string, timeMs: number): void {
-    const isRouter = timeMs - (this.#clients.get(address)?.timeMs ?? Number.NEGATIVE_INFINITY) < ROUTER_MS;
+  asked(address: string, timeMs: number, userAgent = ''): void {
+    const known = this.#clients.get(address);
+    const isRepeated = known !== undefined && timeMs - known.timeMs < ROUTER_MS;
+    const firstMs = isRepeated ? known.firstMs : timeMs;
+    const isRouter =
+      isRepeated && (known.isRouter || timeMs - firstMs >= SCRIPT_MS || !HAND_TOOLS.test(userAgent));
     this.#clients.delete(address);
-    this.#clients.set(address, { timeMs, isRouter });
+    this.#clients.set(address, { firstMs, timeMs, isRouter });
     if (this.#clients.size > MAX_ADDRESSES) this.#clients.delete(this.#clients.keys().next().value ?? '');
     if (isRouter) this.#last = { monitor: null, timeMs };
   }

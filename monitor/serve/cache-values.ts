@@ -12,7 +12,8 @@ import type { Route } from './http/app.ts';
 import type { Served } from './served.ts';
 import { reportedKbps } from './totals.ts';
 
-export type ShownValues = CacheValues;
+/** `isAnswered` is set for a cache without a payload, whose `kbps` is always null. */
+export type ShownValues = CacheValues & { readonly isAnswered?: boolean };
 
 /** Wraps a route that shows values, so that those of other monitors refresh more often while it is in use. */
 export const watchingValues =
@@ -48,7 +49,8 @@ export function shownValues(served: Served, state: CacheState): ShownValues {
   const { traffic } = served.statistics;
   const polled = polledValues(served, state);
   const values = withCapacityOf(substituteOf(served, state, polled)?.values ?? polled, polled);
-  if (state.monitored.hasNoPayload) return { ...values, loadAverage: null, kbps: null };
+  if (state.monitored.hasNoPayload)
+    return { ...values, loadAverage: null, kbps: null, isAnswered: isAnswered(values) };
   if (!served.settings().monitor.statPolling) return values;
   return {
     ...values,

@@ -6,11 +6,10 @@
 import { CacheDrawer } from './page/cache-drawer.ts';
 import { CachegroupsView } from './page/cachegroups-view.ts';
 import { CachesPanel } from './page/caches-panel.ts';
+import { enterView, startCommands } from './page/commands.ts';
 import {
   fillOptions,
   listenToControls,
-  listenToKeys,
-  nextTheme,
   showControls,
   startCopyButtons,
   startCsvButtons,
@@ -36,7 +35,9 @@ import { needsWeek, pointsIn, showRecentTraffic, showTrends } from './page/histo
 import { MapView } from './page/map-view.ts';
 import { failures, LiveEvents, monitorNow, Reader } from './page/monitor-api.ts';
 import { OutagesView } from './page/outages-view.ts';
-import { Navigation, writeState } from './page/page-state.ts';
+import { Navigation, noCacheFilters, writeState } from './page/page-state.ts';
+import { groupsAt, showsMoment } from './page/past.ts';
+import { PastView } from './page/past-view.ts';
 import { ReachView } from './page/reach-view.ts';
 import { countServices, ServicesView } from './page/services-view.ts';
 import { setAlertmanager } from './page/silence.ts';
@@ -82,7 +83,32 @@ const shownTrend = () => trends[needsWeek(navigation.state.range) ? 'week' : 'ho
 let [pollers, owners] = [pollersOf(null), ownersOf(null)];
 const pollerOf = (cachegroup: string) => pollers.get(cachegroup) ?? '';
 
-const noCacheFilters = { text: '', cachegroup: '', type: '', ds: '', condition: '' } as const;
+const past = new PastView({
+  navigate,
+  onLeave: () => {
+    hasCaches = false;
+    caches.clear();
+    cachesReader.follow(past.atMs === null, true);
+    signs.setMoment(past.atMs);
+    events.showUntil(past.atMs);
+    followPollers();
+  },
+  onMoment: (moment) => {
+    followPollers();
+    caches.showPast(moment);
+    showCaches();
+    drawer.drawPast();
+  },
+});
+const shownMs = () => past.atMs ?? monitorNow();
+const shownGroups = () => (past.atMs === null ? groups : past.moment && groupsAt(groups, past.moment));
+
+/** Returns true if another group now polls a cachegroup. */
+function followPollers() {
+  const [before, shown] = [JSON.stringify([...pollers]), shownGroups()];
+  [pollers, owners] = [pollersOf(shown), ownersOf(shown)];
+  return JSON.stringify([...pollers]) !== before;
+}
 
 const sortBy = (key: SortKey) => navigation.sort('sort', 'descending', key);
 
@@ -92,7 +118,7 @@ const cachegroups = new CachegroupsView({
   pollerOf,
   onSort: (key) => navigation.sort('cachegroupSort', 'cachegroupDescending', key),
 });
-const map = new MapView({ caches: knownCaches, groups: () => groups });
+const map = new MapView({ caches: knownCaches, groups: shownGroups });
 const reach = new ReachView(() => groups);
 const outages = new OutagesView();
 const trendMarks = new TrendMarks(drawTrends);
@@ -102,6 +128,7 @@ const caches = new CachesPanel({
   pollerOf,
   ownerOf: (cachegroup) => owners.get(cachegroup) ?? '',
   serviceOf: (id) => services.all.find(({ xmlId }) => xmlId === id),
+  shownMs,
 });
 const events = new EventsView({
   navigate,
@@ -122,15 +149,17 @@ function openChange({ subject, name, timeMs, incident }: Change) {
 const drawer = new CacheDrawer({
   cacheOf: (name) => caches.table.get(name),
   pollerOf,
+  hasCaches: () => hasCaches,
   groups: () => groups,
   onClose: () => navigate({ cache: '' }),
-  onLeave: enterView,
+  onLeave: () => enterView(navigation.state.view),
 });
 const help = byId('help') as HTMLDialogElement;
 
 /** Renders the page state: the view, the filters and the open details. */
 function show() {
   const { state } = navigation;
+  past.follow(state);
   showLists();
   for (const link of document.querySelectorAll('#notice-silent a, #notice-failing a')) {
     if (link instanceof HTMLAnchorElement) link.hash = writeState(state);
@@ -146,7 +175,7 @@ function show() {
   if (state.view === 'trends') trendsReader.refreshIfRunning();
   weekReader.follow(state.view === 'trends' && needsWeek(state.range));
   drawTrends();
-  drawer.show(state.cache);
+  drawer.show(state.cache, past.atMs);
   if (state.help && !help.open) help.showModal();
   else if (!state.help) help.close();
 }
@@ -182,6 +211,16 @@ function hideUnused() {
   const facts = { overview, groups, services: services.all.length, types, disputed };
   for (const [id, isShown] of Object.entries(shownParts(facts)))
     byId(id).hidden = !isShown && !chosen.includes(id);
+  past.draw();
+}
+
+/** Draws everything that depends on the table of caches, once that has arrived. */
+function showCaches() {
+  hasCaches = true;
+  cachegroups.draw();
+  map.draw();
+  showLists();
+  drawGroups();
 }
 
 function drawGroups() {
@@ -205,12 +244,10 @@ const cachesReader = new Reader<CacheTableDocument>({
   route: 'api/caches',
   everyMs: 3000,
   show: (document) => {
+    // The request may have started before a past moment was chosen.
+    if (past.atMs !== null) return;
     caches.update(document);
-    hasCaches = true;
-    cachegroups.draw();
-    map.draw();
-    showLists();
-    drawGroups();
+    showCaches();
   },
 });
 const overviewReader = new Reader<Overview>({
@@ -219,8 +256,8 @@ const overviewReader = new Reader<Overview>({
   hiddenMs: HIDDEN_MS,
   show: (document) => {
     overview = document;
-    hideUnused();
     summary.show(overview, caches.table.names.cachegroups);
+    hideUnused();
     setAlertmanager(overview);
     signs.update({ overview });
     // State ages grow even if no table changes.
@@ -247,15 +284,14 @@ const groupsReader = new Reader<MonitorGroups>({
   everyMs: 5000,
   hiddenMs: HIDDEN_MS,
   show: (document) => {
-    const before = JSON.stringify([...pollers]);
     groups = document;
-    [pollers, owners] = [pollersOf(groups), ownersOf(groups)];
+    const hasMoved = followPollers();
     summary.showGroups(groups);
     signs.update({ groups: document });
     hideUnused();
     drawGroups();
     map.draw();
-    if (JSON.stringify([...pollers]) === before) return;
+    if (!hasMoved) return;
     caches.draw();
     cachegroups.draw();
   },
@@ -311,75 +347,9 @@ const tables = {
   outages: () => csvText(outageColumns, outages.picked),
   trends: () => csvText(trendColumns, pointsIn(shownTrend(), navigation.state.range)),
 };
-startCsvButtons(tables);
+startCsvButtons(tables, () => (showsMoment(navigation.state.view) ? shownMs() : monitorNow()));
 
-/** Moves the focus to the rows of the view, or to another part that scrolls. */
-function enterView() {
-  const rows = document.querySelector(`#view-${navigation.state.view} [tabindex="0"]`);
-  if (rows instanceof HTMLElement) rows.focus();
-}
-
-const { list } = caches.view;
-
-function select(index: number) {
-  enterView();
-  const { state } = navigation;
-  if (state.view !== 'caches' || list.items.length === 0) return;
-  const at = Math.min(list.items.length - 1, Math.max(0, index));
-  list.select(at, { scroll: true });
-  const cache = list.items[at];
-  // While details are open, the arrow keys show those of the next cache.
-  if (state.cache !== '' && cache !== undefined) navigate({ cache: cache.name });
-}
-
-listenToKeys({
-  goTo: (view) => {
-    navigate({ view });
-    enterView();
-  },
-  move: (rows) => {
-    if (navigation.state.view === 'map') map.move(rows);
-    else select(list.selected < 0 ? (rows > 0 ? 0 : list.items.length - 1) : list.selected + rows);
-  },
-  jump: (end) => {
-    if (navigation.state.view === 'map') map.move(end === 'first' ? -Infinity : Infinity);
-    else select(end === 'first' ? 0 : list.items.length - 1);
-  },
-  zoom: (factor) => map.zoom(factor),
-  open: () => {
-    const cache = list.items[list.selected];
-    if (navigation.state.view === 'caches' && cache !== undefined) navigate({ cache: cache.name });
-  },
-  back: () => {
-    const { cache, view, incident } = navigation.state;
-    if (cache !== '') navigate({ cache: '' });
-    else if (view === 'services') navigate({ service: '' });
-    else if (view === 'cachegroups' || view === 'reach') navigate({ cachegroupText: '' });
-    else if (view !== 'events') navigate(noCacheFilters);
-    else navigate(incident === '' ? noEventFilters : { incident: '' });
-  },
-  find: () => {
-    const fieldOf = () => document.querySelector(`#view-${navigation.state.view} input[type="search"]`);
-    if (fieldOf() === null) navigate({ view: 'caches' });
-    const field = fieldOf();
-    if (!(field instanceof HTMLInputElement)) return;
-    field.focus();
-    field.select();
-  },
-  toggleDown: () => {
-    const { view, only, condition } = navigation.state;
-    if (view === 'events') navigate({ only: only === 'down' ? '' : 'down' });
-    else navigate({ view: 'caches', condition: condition === 'down' ? '' : 'down' });
-  },
-  sort: (by) => {
-    const { sort } = navigation.state;
-    sortBy(by === 'next column' ? caches.view.columnAfter(sort) : sort);
-  },
-  theme: nextTheme,
-  help: (isOpen) => navigate({ help: isOpen }),
-  page: () => list.page,
-});
-
+startCommands({ navigation, caches: caches.view, map, past });
 listenToControls(({ period, ...change }) =>
   navigate(period === undefined ? change : choosePeriod(period, navigation.state, monitorNow())),
 );
@@ -387,7 +357,7 @@ byId('clear-filters').addEventListener('click', () => navigate(noCacheFilters));
 startCopyButtons();
 startTheme();
 show();
-for (const reader of [overviewReader, cachesReader, servicesReader, groupsReader, trendsReader, events])
-  reader.start();
+for (const reader of [overviewReader, servicesReader, groupsReader, trendsReader, events]) reader.start();
+cachesReader.follow(past.atMs === null);
 live.open();
 setInterval(() => setText(byId('clock'), `${timeOfDay(monitorNow())} UTC`), 1000);

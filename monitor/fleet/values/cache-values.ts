@@ -43,11 +43,13 @@ export function ownValues({
   const { isAnswering, vitals, goodDurationMs, serviceMs } = polls.health;
   const current = isAnswering ? vitals : null;
   const interfaceLimitKbps = current && monitored && interfaceLimitOf(monitored, current);
+  const healthMs = wholeMs(goodDurationMs, serviceMs);
   return {
     loadAverage: current?.loadAverage ?? null,
     kbps: current?.kbpsOut ?? null,
     connections: current === null ? null : polls.connections,
-    healthMs: Math.round(wholeMs(goodDurationMs, serviceMs)),
+    // 0 would mean that it is unknown.
+    healthMs: healthMs && Math.max(1, Math.round(healthMs)),
     capacityKbps: monitoredCapacityKbps(vitals),
     fastestKbps: polls.capacityKbps,
     ...(interfaceLimitKbps && { interfaceLimitKbps }),

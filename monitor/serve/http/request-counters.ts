@@ -5,10 +5,10 @@ import { PeerTraffic } from './peer-traffic.ts';
 export class RequestCounters {
   readonly peers = new PeerTraffic();
   readonly #byRoute = new Map<string, Map<number, number>>();
-  readonly #onRouter: (address: string) => void;
+  readonly #onRouter: (address: string, userAgent: string) => void;
 
   /** @param onRouter called when a router or a DNS server has asked for verdicts */
-  constructor(onRouter: (address: string) => void = () => {}) {
+  constructor(onRouter: (address: string, userAgent: string) => void = () => {}) {
     this.#onRouter = onRouter;
   }
 
@@ -26,7 +26,7 @@ export class RequestCounters {
       const key = url.includes('?') || userAgent.startsWith('Go-http-client/') ? byOthers : route;
       const isForVerdicts = key === '/publish/CrStates' || route === '/api/cache-health';
       if (isForVerdicts && !userAgent.startsWith('Mozilla/'))
-        this.#onRouter(socket.remoteAddress ?? 'unknown');
+        this.#onRouter(socket.remoteAddress ?? 'unknown', userAgent);
       const counts = this.#byRoute.get(key) ?? new Map<number, number>();
       this.#byRoute.set(key, counts.set(status, (counts.get(status) ?? 0) + 1));
     };

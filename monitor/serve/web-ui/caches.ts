@@ -12,7 +12,7 @@ import {
   type PollerSource,
 } from '../../api/cache-routes.ts';
 import type { Limit, MonitorVerdict, Since } from '../../api/shared-schemas.ts';
-import type { CacheValues } from '../../fleet/values/cache-values.ts';
+import { type CacheValues, isAnswered } from '../../fleet/values/cache-values.ts';
 import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
 import { type CacheState, isPolledLocally, judgedBy } from '../../health/cache-state.ts';
@@ -34,6 +34,7 @@ import {
   localStatusText,
   soleInterfaceKbps,
 } from '../cache-statuses.ts';
+import type { ShownValues } from '../cache-values.ts';
 import { withShortError } from '../failed-polls.ts';
 import { type ResponseBody, responseBody } from '../http/cached-response.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
@@ -51,11 +52,13 @@ export interface CacheTableSource {
   /** Returns true if monitors or groups disagree about the cache. Default: false. */
   readonly isDisputed?: (state: CacheState) => boolean;
   readonly marksOf: MarksOf;
-  readonly valuesOf: (state: CacheState) => CacheValues;
+  readonly valuesOf: (state: CacheState) => ShownValues;
   /** Returns the IP family over which routers get an available cache as down, if it is polled. */
   readonly downFamilyOf?: (state: CacheState) => Family | null;
-  /** Returns true if the verdict is only the last known state, which no monitor can confirm now. */
+  /** Returns true if the verdict is only the last known state, or routers do not get it. */
   readonly isUnconfirmed?: (state: CacheState) => boolean;
+  /** Returns the start of an available cache's trouble, except that of a lost IP family. */
+  readonly troubleSinceOf?: (state: CacheState, isUnconfirmed: boolean) => Since | null;
   /** Returns the cause that routers get if a peer takes the cache down, and otherwise null. */
   readonly peerCauseOf?: (state: CacheState) => Cause | null;
 }
@@ -139,12 +142,14 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
   const downFamily = source.downFamilyOf?.(state) ?? null;
   const failure = downFamily && state.polls.failing[downFamily];
   const [cause, peerCause] = [localCause(state, marks), source.peerCauseOf?.(state) ?? null];
+  const [isAvailable, isUnconfirmed] = [source.isAvailable(state), source.isUnconfirmed?.(state) ?? false];
+  const familySince = failure && { timeMs: failure.timeMs, isLonger: failure.isLonger };
   const row: CacheRow = {
     name: monitored.name,
     cachegroup: cachegroups.get(monitored.server.cachegroup) ?? 0,
     type: monitored.server.type,
     status: monitored.server.status,
-    state: tableState(state, source.isAvailable(state)),
+    state: tableState(state, isAvailable),
     own: verdict?.isAvailable ?? null,
     sinceMs: since?.timeMs ?? null,
     isLonger: since?.isLonger ?? false,
@@ -163,12 +168,14 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
     errorShare,
     typicalErrorShare,
     downFamily,
-    isUnconfirmed: source.isUnconfirmed?.(state) ?? false,
+    isUnconfirmed,
     peerReason: peerCause && statusText({ cause: peerCause }),
     familyFailure: failure && withShortError(failure),
     limitKbps: limitKbpsOf(monitored, values),
     cause: cause === HEALTHY ? null : explain(cause),
     peerCause: peerCause && explain(peerCause),
+    troubleSince: isAvailable ? (source.troubleSinceOf?.(state, isUnconfirmed) ?? familySince) : null,
+    responseMs: ((values.isAnswered ?? isAnswered(values)) && values.healthMs) || null,
   };
   return cacheTableFields.map((field) => row[field]);
 }

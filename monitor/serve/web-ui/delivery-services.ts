@@ -9,6 +9,7 @@ export interface ServiceTableSource {
   readonly ids: readonly DeliveryServiceId[];
   readonly caches: readonly CacheState[];
   readonly isCacheAvailable: (state: CacheState) => boolean;
+  readonly isCacheUnconfirmed?: (state: CacheState) => boolean;
   readonly isAvailable: (id: DeliveryServiceId) => boolean;
   /** Returns the time since which routers get this state, or null if it is not known yet. */
   readonly sinceOf?: (id: DeliveryServiceId) => Since | null;
@@ -19,6 +20,7 @@ export interface ServiceTableSource {
 interface Count {
   configured: number;
   available: number;
+  unconfirmed: number;
 }
 
 /** Limits the list of down caches. In a mass failure there may be thousands. */
@@ -47,11 +49,13 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
     const { name, status, server, deliveryServices } = state.monitored;
     // The caches of a cachegroup mostly share one list, so each list is counted once.
     const lists = byCachegroup.get(server.cachegroup) ?? new Map<readonly DeliveryServiceId[], Count>();
-    const count = lists.get(deliveryServices) ?? { configured: 0, available: 0 };
+    const count = lists.get(deliveryServices) ?? { configured: 0, available: 0, unconfirmed: 0 };
     byCachegroup.set(server.cachegroup, lists.set(deliveryServices, count));
     count.configured++;
-    if (isCacheAvailable(state)) count.available++;
-    else if (status === 'REPORTED') {
+    if (isCacheAvailable(state)) {
+      count.available++;
+      if (source.isCacheUnconfirmed?.(state)) count.unconfirmed++;
+    } else if (status === 'REPORTED') {
       for (const id of deliveryServices) totals.get(id)?.down.add(name);
       yield '';
     }
@@ -73,6 +77,7 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
       reason: known?.error ?? '',
       caches: total.configured,
       cachesAvailable: total.available,
+      cachesUnconfirmed: total.unconfirmed,
       cachesDown: total.down,
       kbps: known?.total.sums.kbps ?? null,
       tps: known?.total.sums.tpsTotal ?? null,
@@ -87,14 +92,16 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
 class Total implements Count {
   configured = 0;
   available = 0;
+  unconfirmed = 0;
   cachegroups = 0;
   readonly cachegroupsDown: string[] = [];
   readonly down = new Down();
   #cachegroup: string | null = null;
 
-  add(cachegroup: string, { configured, available }: Count): void {
+  add(cachegroup: string, { configured, available, unconfirmed }: Count): void {
     this.configured += configured;
     this.available += available;
+    this.unconfirmed += unconfirmed;
     if (cachegroup !== this.#cachegroup) {
       this.#cachegroup = cachegroup;
       this.cachegroups++;

@@ -9,6 +9,7 @@ import type { Routers } from '../../history/router-activity.ts';
 import { failedPolls } from '../failed-polls.ts';
 import { type Identity, versionText } from '../identity.ts';
 import type { MarksOf } from '../protection-marks.ts';
+import type { Refusal } from '../refusal.ts';
 
 /** The input of `/api/overview`. */
 export interface OverviewSource {
@@ -21,9 +22,11 @@ export interface OverviewSource {
   readonly differingFiles?: readonly string[];
   /** The `problems` of `NameStatus`. */
   readonly nameProblems?: readonly string[];
-  readonly gateClosedReason: string | null;
-  /** The reason why routers get no combined states, or null if they do. */
+  readonly refusal: Refusal | null;
+  /** The reason of the refusal that there would be with an open gate. */
   readonly quorumProblem: string | null;
+  /** Returns the other groups or peers that find no working cache, unless one of them does. */
+  readonly othersFailing: () => readonly string[];
   /** As in `Blindness`. */
   readonly uplinkProblem?: string | null | undefined;
   readonly healthIntervalMs: number;
@@ -37,7 +40,7 @@ export interface CountedCaches {
   readonly isAvailable: (state: CacheState) => boolean;
   /** Returns true if this monitor and its peers disagree about a cache. */
   readonly isDisputed: (state: CacheState) => boolean;
-  /** Returns true if no monitor can confirm a cache's state now. */
+  /** As in `CacheTableSource`. */
   readonly isUnconfirmed?: (state: CacheState) => boolean;
   readonly marksOf: MarksOf;
   readonly bandwidthKbps: number;
@@ -54,10 +57,12 @@ export type CacheCounts = ReturnType<typeof countCaches>;
  * @param counts may be some seconds older than the rest
  */
 export function overviewText(source: OverviewSource, counts: CacheCounts): string {
-  const { identity, settings, snapshot, trafficOps } = source;
+  const { identity, settings, snapshot, trafficOps, refusal } = source;
+  const closedBecause = refusal?.code === 'not-ready' ? refusal.reason : null;
   // In distributed mode, a cache is down only if this monitor's network is known to work.
   const areFailuresInDoubt =
-    source.gateClosedReason !== null || (!settings.monitor.distributedPolling && counts.caches.down > 0);
+    closedBecause !== null || (!settings.monitor.distributedPolling && counts.caches.down > 0);
+  const failures = areFailuresInDoubt ? counts.failedPolls : null;
   return JSON.stringify({
     monitor: source.monitor,
     version: versionText(identity),
@@ -71,7 +76,8 @@ export function overviewText(source: OverviewSource, counts: CacheCounts): strin
     usingDummyTO: trafficOps.usingDummyTo,
     startedMs: identity.startedMs,
     nowMs: source.nowMs,
-    closedBecause: source.gateClosedReason,
+    refusal,
+    closedBecause,
     quorumProblem: source.quorumProblem,
     uplinkProblem: source.uplinkProblem ?? null,
     statPolling: settings.monitor.statPolling,
@@ -89,7 +95,8 @@ export function overviewText(source: OverviewSource, counts: CacheCounts): strin
     alertmanagerUrl: settings.monitor.alertmanagerUrl,
     routers: source.routers,
     ...counts,
-    failedPolls: areFailuresInDoubt ? counts.failedPolls : null,
+    failedPolls: failures,
+    othersFailing: failures === null ? [] : source.othersFailing(),
   } satisfies Overview);
 }
 
@@ -105,13 +112,15 @@ function rejectedSnapshots({ rejected }: TrafficOpsStatus) {
 /** Counts the caches by state. `down` means REPORTED but not available, as in `/api/cache-down-count`. */
 export function countCaches(source: CountedCaches) {
   const { isAvailable, isDisputed, marksOf, bandwidthKbps, capacityKbps, usage, nowMs } = source;
-  const caches = { all: source.caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
+  const caches = { all: source.caches.length, available: 0, up: 0, down: 0, outOfService: 0, unpolled: 0 };
   const protection = { kept: 0, held: 0, outliers: 0 };
   let [disputed, unconfirmed, lastResultMs] = [0, 0, 0];
   for (const state of source.caches) {
     if (isDisputed(state)) disputed++;
-    if (state.verdict !== null && state.monitored.status === 'REPORTED' && source.isUnconfirmed?.(state))
-      unconfirmed++;
+    const isInService =
+      isAvailable(state) || (state.verdict !== null && state.monitored.status === 'REPORTED');
+    if (isInService && source.isUnconfirmed?.(state)) unconfirmed++;
+    else if (isAvailable(state)) caches.up++;
     const { kept, hold, outlier } = marksOf(state);
     if (kept !== null) protection.kept++;
     if (hold !== null) protection.held++;

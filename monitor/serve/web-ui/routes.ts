@@ -11,7 +11,8 @@ import { encodeInSlices } from '../http/pieces.ts';
 import { json } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { type MarksOf, marksOf } from '../protection-marks.ts';
-import { noVerdictsReason, type Served } from '../served.ts';
+import { refusalOf } from '../refusal.ts';
+import type { Served } from '../served.ts';
 import type { SharedValues } from '../totals.ts';
 import { usageOf } from '../usage.ts';
 import {
@@ -29,6 +30,7 @@ import { historyRoutes } from './history-routes.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
 import { placesOf } from './places.ts';
 import { fromPoller, limitsOfCache } from './poller-details.ts';
+import { othersFailing, troublesOf } from './troubles.ts';
 
 const FAMILIES = ['ipv4', 'ipv6'] as const;
 
@@ -49,7 +51,9 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
   const version = (): number => {
     const verdicts =
       states.verdictRevision + combined.revision + served.events.revision + cdnHistory.log.revision;
-    return throttle.advance(states.sorted.length, verdicts, performance.now());
+    // A refusal makes caches unconfirmed without a new verdict.
+    const revision = 2 * verdicts + Number(refusalOf(served) !== null);
+    return throttle.advance(states.sorted.length, revision, performance.now());
   };
   /** Caches a body until `revision` changes. */
   const cached = (revision: () => number, build: BodySource['build']): CachedResponse =>
@@ -65,7 +69,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       const [cache, protocol] = [combined.get(name), served.settings().monitor.cachePollingProtocol];
       return FAMILIES.find((family) => isFamilyDown(cache, family, protocol)) ?? null;
     },
-    isUnconfirmed: ({ monitored: { name } }) => served.groups?.isUnknown(name) ?? false,
+    ...troublesOf(served, isAvailable),
     peerCauseOf: ({ monitored: { name } }) => {
       const verdict = combined.get(name)?.verdict;
       return verdict?.cause.kind === 'overruled' ? verdict.cause : null;
@@ -88,6 +92,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         ids: combined.deliveryServices.sorted,
         caches: states.sorted,
         isCacheAvailable: isAvailable,
+        isCacheUnconfirmed: troublesOf(served, isAvailable).isUnconfirmed,
         isAvailable: (id) => combined.deliveryServices.isAvailable(id),
         sinceOf: (id) => cdnHistory.serviceSince(id, combined.deliveryServices.isAvailable(id), Date.now()),
         statistics: (id) => (served.settings().monitor.statPolling ? statistics.services.get(id) : undefined),
@@ -130,8 +135,11 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         differingFiles: served.snapshots.differingFiles,
         nameProblems: served.names().problems,
         trafficOps: served.trafficOps(),
-        gateClosedReason: served.gateClosedReason(),
-        quorumProblem: noVerdictsReason(served),
+        refusal: refusalOf(served),
+        quorumProblem:
+          refusalOf({ peering: served.peering, groups: served.groups, gateClosedReason: () => null })
+            ?.reason ?? null,
+        othersFailing: () => othersFailing(served),
         uplinkProblem: served.groups?.blindness.uplinkProblem,
         healthIntervalMs: served.healthIntervalMs(),
         routers: served.routers.summary(monotonicNow()),

@@ -110,6 +110,8 @@ describe('the table of caches', () => {
       peerCause: null,
       familyFailure: null,
       limitKbps: null,
+      troubleSince: null,
+      responseMs: 5,
     });
     assert.deepEqual(table.cachegroups, ['cg-1']);
   });
@@ -122,10 +124,10 @@ describe('the table of caches', () => {
     assert.deepEqual([document.rows[0][state], document.rows[0][upFrom]], ['available', 'amer']);
   });
 
-  it('has no load and traffic while the latest poll has failed', () => {
-    const { state, reason, loadAverage, kbps, connections } = row('edge-2');
+  it('has no load, traffic and response time while the latest poll has failed', () => {
+    const { state, reason, loadAverage, kbps, connections, responseMs } = row('edge-2');
     assert.match(String(reason), /^REPORTED - gone/);
-    assert.deepEqual([state, loadAverage, kbps, connections], ['down', null, null, null]);
+    assert.deepEqual([state, loadAverage, kbps, connections, responseMs], ['down', null, null, null, null]);
   });
 
   it('has the verdict that routers get, and that of this monitor', () => {
@@ -282,6 +284,7 @@ describe('the table of delivery services', () => {
         reason: '',
         caches: 3,
         cachesAvailable: 1,
+        cachesUnconfirmed: 0,
         cachesDown: { count: 2, first: ['edge-2', 'edge-7'] },
         kbps: null,
         tps: null,
@@ -296,6 +299,7 @@ describe('the table of delivery services', () => {
         reason: '',
         caches: 0,
         cachesAvailable: 0,
+        cachesUnconfirmed: 0,
         cachesDown: { count: 0, first: [] },
         kbps: null,
         tps: null,
@@ -350,8 +354,9 @@ describe('the overview', () => {
           remoteAddress: '',
           heldBackCaches: 0,
         },
-        gateClosedReason: null,
+        refusal: null,
         quorumProblem: null,
+        othersFailing: () => [],
         healthIntervalMs: 6000,
         caches: sixCaches().sorted,
         ...seen,
@@ -365,7 +370,16 @@ describe('the overview', () => {
     );
 
   it('counts every cache once: available, down, out of service, or not polled yet', () => {
-    assert.deepEqual(document().caches, { all: 5, available: 2, down: 1, outOfService: 1, unpolled: 1 });
+    assert.deepEqual(document().caches, {
+      all: 5,
+      available: 2,
+      up: 2,
+      down: 1,
+      outOfService: 1,
+      unpolled: 1,
+    });
+    const { caches, unconfirmed } = document({ isUnconfirmed: () => true });
+    assert.deepEqual([caches.available, caches.up, unconfirmed], [2, 0, 3]);
   });
 
   it('names the monitor, its CDN and its snapshot', () => {
@@ -378,7 +392,7 @@ describe('the overview', () => {
     const { snapshot, closedBecause, caches } = document({
       snapshot: null,
       caches: [],
-      gateClosedReason: 'service still starting, no snapshot yet',
+      refusal: { code: 'not-ready', reason: 'service still starting, no snapshot yet' },
     });
     assert.deepEqual([snapshot, caches.all], [null, 0]);
     assert.match(closedBecause, /no snapshot/);

@@ -3,13 +3,13 @@
 import { drawAvailability } from './cache-availability.ts';
 import { drawConfiguration, drawInterfaces, drawLastPolls } from './cache-facts.ts';
 import { drawPolls } from './cache-polls.ts';
-import { currentRow, drawSummary } from './cache-summary.ts';
+import { currentRow, drawPastSummary, drawSummary } from './cache-summary.ts';
 import { drawVerdicts, listVerdicts, type Reports } from './cache-verdicts.ts';
 import { drawDay } from './day-bar.ts';
 import type { Day } from './day-texts.ts';
 import { dayIn } from './days.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
-import { dayAndTime } from './format.ts';
+import { dateAndTime, dayAndTime } from './format.ts';
 import { drawTrend } from './history-charts.ts';
 import { asIncident, changeWords, incidentTexts } from './incident-texts.ts';
 import { monitorNow, Reader, read } from './monitor-api.ts';
@@ -31,6 +31,8 @@ const MAX_EVENTS = 12;
 interface CacheDrawerOptions {
   readonly cacheOf: (name: string) => Cache | undefined;
   readonly pollerOf: (cachegroup: string) => string;
+  /** Returns false until the table of the chosen time has arrived. */
+  readonly hasCaches: () => boolean;
   readonly groups: () => MonitorGroups | null;
   readonly onClose: () => void;
   /** Called if the panel closes while it has the focus. */
@@ -48,6 +50,9 @@ interface Background {
 export class CacheDrawer {
   #drawer = byId('drawer');
   #name = '';
+  #atMs: number | null = null;
+  /** The changes before the past moment. Undefined while they are loading, and null if that failed. */
+  #pastChanges: readonly Change[] | null | undefined;
   #detail: CacheDetail | null = null;
   #background: Background | null = null;
   readonly #reader;
@@ -69,10 +74,13 @@ export class CacheDrawer {
     return this.#name;
   }
 
-  /** @param name empty to close the panel */
-  show(name: string) {
-    if (name === this.#name) return;
-    [this.#name, this.#detail, this.#background] = [name, null, null];
+  /**
+   * @param name empty to close the panel
+   * @param atMs a past moment, or null for the present
+   */
+  show(name: string, atMs: number | null) {
+    if (name === this.#name && atMs === this.#atMs) return;
+    [this.#name, this.#atMs, this.#detail, this.#background] = [name, atMs, null, null];
     // Return the focus to the table of caches, not to the top of the page.
     if (name === '' && this.#drawer.contains(document.activeElement)) this.#options.onLeave();
     this.#drawer.hidden = name === '';
@@ -84,7 +92,37 @@ export class CacheDrawer {
     setText(byId('drawer-title'), name);
     byId('drawer-body').replaceChildren(quiet('Loading…'));
     this.#drawer.scrollTop = 0;
-    this.#reader.follow(true, true);
+    this.#reader.follow(atMs === null, true);
+    if (atMs !== null) void this.#fillPast(name, atMs);
+  }
+
+  /** Draws the cache at the past moment, if the panel shows one. */
+  drawPast() {
+    const [name, atMs] = [this.#name, this.#atMs];
+    if (name === '' || atMs === null) return;
+    const row = this.#options.cacheOf(name);
+    const missing = this.#options.hasCaches()
+      ? `The history has no cache "${name}" at that time.`
+      : 'Loading…';
+    replaceChanged(byId('drawer-body'), [
+      element('p', { class: 'past-label' }, `Past: ${dateAndTime(atMs)}`),
+      row === undefined ? quiet(missing) : drawPastSummary(row, atMs),
+      section('Events until then', this.#pastChanges, (known) => eventsOf(name, known)),
+      section('Polls, limits and verdicts', name, () => [
+        quiet('The history does not have them.'),
+        element('a', { href: writeState({ at: '', cache: name }) }, 'Show this cache now'),
+      ]),
+    ]);
+  }
+
+  async #fillPast(name: string, atMs: number) {
+    this.#pastChanges = undefined;
+    this.drawPast();
+    const route = `api/changes?only=all&limit=${MAX_EVENTS}&to=${atMs}&cache=${encodeURIComponent(name)}`;
+    const answer = await read<{ changes: Change[] }>(route).catch(() => null);
+    if (name !== this.#name || atMs !== this.#atMs) return;
+    this.#pastChanges = answer?.document.changes ?? null;
+    this.drawPast();
   }
 
   refresh() {
@@ -92,7 +130,7 @@ export class CacheDrawer {
   }
 
   #fail() {
-    if (this.#name === '') return;
+    if (this.#name === '' || this.#atMs !== null) return;
     if (this.#detail !== null) this.#draw('The monitor did not respond, so these details are out of date.');
     else
       byId('drawer-body').replaceChildren(
@@ -102,6 +140,7 @@ export class CacheDrawer {
 
   /** Shows the state immediately, because the history may have to come from another continent. */
   async #fill(detail: CacheDetail) {
+    if (this.#atMs !== null) return;
     this.#detail = detail;
     this.#draw();
     const background = await readBackground(detail.name);

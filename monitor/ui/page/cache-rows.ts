@@ -38,6 +38,8 @@ const rowOf = (cells: readonly unknown[], at: { [Field in keyof CacheRow]?: numb
   familyFailure: cell(cells, at.familyFailure, null),
   cause: cell(cells, at.cause, null),
   peerCause: cell(cells, at.peerCause, null),
+  troubleSince: cell(cells, at.troubleSince, null),
+  responseMs: cell(cells, at.responseMs ?? at.healthMs, 0) || null,
 });
 
 /** @param explain finds the cause in a status text of an earlier release */
@@ -53,8 +55,8 @@ export function readRows(
   });
 }
 
-export function conditionOf(state: string, status: string): Condition {
-  if (state === 'available') return 'available';
+export function conditionOf(state: string, status: string, isUnconfirmed = false): Condition {
+  if (state === 'available') return isUnconfirmed ? 'unconfirmed' : 'available';
   if (status !== 'REPORTED' && status !== 'ONLINE') return 'out';
   return state === 'down' ? 'down' : 'waiting';
 }
@@ -65,14 +67,14 @@ export function conditionOf(state: string, status: string): Condition {
  */
 export function applyRow(cache: Cache, row: CacheRow, cachegroup = '', isDisputed = false): Cache {
   const { state, status, own, keptBy } = row;
-  const condition = conditionOf(state, status);
-  const isOverruled = keptBy === null && own !== null && own !== (condition === 'available');
+  const condition = conditionOf(state, status, row.isUnconfirmed);
+  const isOverruled = keptBy === null && own !== null && own !== (state === 'available');
   return Object.assign(cache, row as Omit<CacheRow, 'cachegroup'>, {
     cachegroup,
     condition,
     isDisputed: isDisputed || isOverruled,
-    isUnconfirmed: row.isUnconfirmed && status === 'REPORTED' && condition !== 'waiting',
-    upFrom: condition === 'available' ? row.upFrom : null,
+    isUnconfirmed: condition === 'unconfirmed' || (row.isUnconfirmed && condition === 'down'),
+    upFrom: state === 'available' ? row.upFrom : null,
   });
 }
 

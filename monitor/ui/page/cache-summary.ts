@@ -3,16 +3,16 @@
 import { pair } from './cache-facts.ts';
 import { drawLimits } from './cache-limits.ts';
 import { conditionOf, newCache } from './cache-rows.ts';
-import { hasWarning } from './cache-table.ts';
+import { hasWarning, sinceOf } from './cache-table.ts';
 import { disputeNote, reasonOf, unconfirmedNote } from './cache-texts.ts';
 import { wordsOf } from './caches-view.ts';
 import { useOfCache } from './capacity.ts';
 import { element } from './dom.ts';
-import { bitRate, count, decimal, duration, moment, percent } from './format.ts';
+import { bitRate, count, decimal, duration, interval, moment, percent } from './format.ts';
 import { errorPercent, protectionNotes } from './protection.ts';
 import { causeIn } from './reasons.ts';
 import { silenceLinks } from './silence.ts';
-import type { Cache, CacheDetail } from './types.ts';
+import type { Cache, CacheDetail, Since } from './types.ts';
 
 /** Returns the table's row if it agrees with the details. The table may be older, or not loaded yet. */
 export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
@@ -21,7 +21,8 @@ export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
     isAvailable === null ? 'unknown' : isAvailable ? 'available' : 'down',
     status,
   );
-  if (row?.condition === condition) return row;
+  if (row !== undefined && (row.condition === 'unconfirmed' ? 'available' : row.condition) === condition)
+    return row;
   return {
     ...newCache(name),
     status,
@@ -40,7 +41,7 @@ export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
 
 export function drawSummary(detail: CacheDetail, row: Cache, nowMs: number) {
   const { condition } = row;
-  const { sign, word } = wordsOf(row);
+  const since = condition === 'unconfirmed' || hasWarning(row) ? sinceOf(row) : detail.since;
   const notes = [unconfirmedNote(row), disputeNote(row), ...protectionNotes(detail, nowMs)].filter(Boolean);
   const silences =
     condition === 'down' || detail.keptBy !== null || detail.typicalErrorShare !== null
@@ -49,18 +50,14 @@ export function drawSummary(detail: CacheDetail, row: Cache, nowMs: number) {
   return element(
     'div',
     { class: 'summary' },
-    element(
-      'p',
-      { class: 'verdict', 'data-condition': condition, 'data-warning': String(hasWarning(row)) },
-      element('span', { class: 'badge' }, `${sign} ${word}`),
-      ` ${sinceText(detail, nowMs)}${detail.status}`,
-    ),
+    verdictLine(row, `${sinceText(since, nowMs)}${detail.status}`),
     element('p', { class: 'reason' }, reasonOf(row)),
     ...notes.map((note) => element('p', { class: 'note' }, note)),
     drawLimits(detail.limits ?? [], detail.kbps),
     element(
       'dl',
       { class: 'now' },
+      pair('Response', row.responseMs === null ? '–' : interval(row.responseMs)),
       pair('Load', decimal(detail.loadAverage, 2)),
       pair('Sending', bitRate(detail.kbps)),
       pair('Use', percent(useOfCache({ ...detail, limitKbps: row.limitKbps }))),
@@ -71,7 +68,33 @@ export function drawSummary(detail: CacheDetail, row: Cache, nowMs: number) {
   );
 }
 
-function sinceText({ since }: CacheDetail, nowMs: number) {
+/** Returns the top of the details at a past moment. */
+export const drawPastSummary = (row: Cache, atMs: number) =>
+  element(
+    'div',
+    { class: 'summary' },
+    verdictLine(row, sinceText(sinceOf(row), atMs).replace(/ · $/, '')),
+    element('p', { class: 'reason' }, reasonOf(row)),
+    element(
+      'dl',
+      { class: 'now' },
+      pair('Cachegroup', row.cachegroup),
+      pair('Load', decimal(row.loadAverage, 2)),
+      pair('Sending', bitRate(row.kbps)),
+    ),
+  );
+
+function verdictLine(row: Cache, text: string) {
+  const { sign, word } = wordsOf(row);
+  return element(
+    'p',
+    { class: 'verdict', 'data-condition': row.condition, 'data-warning': String(hasWarning(row)) },
+    element('span', { class: 'badge' }, `${sign} ${word}`),
+    ` ${text}`,
+  );
+}
+
+function sinceText(since: Since | null, nowMs: number) {
   if (since === null) return '';
   const at = `${moment(since.timeMs, nowMs)} UTC`;
   const lasted = duration(nowMs - since.timeMs);

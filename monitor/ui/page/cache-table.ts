@@ -17,11 +17,12 @@ import type {
   CacheIndexDocument,
   CacheTableDocument,
   Pickable,
+  Since,
   SortKey,
 } from './types.ts';
 
-/** Worst first. */
-const RANK = { down: 0, waiting: 1, out: 2, available: 3 };
+/** Worst first. Available caches with trouble rank before `out`, because a drain is intended. */
+const RANK = { down: 0, unconfirmed: 1, waiting: 2, disputed: 3, warning: 4, out: 5, available: 6 };
 
 export class CacheTable {
   #caches = new Map<string, Cache>();
@@ -37,6 +38,10 @@ export class CacheTable {
     return this.#caches.get(name);
   }
 
+  clear() {
+    this.#caches = new Map();
+  }
+
   /** Loads a new table. Caches that are still there keep their object. */
   update(document: CacheTableDocument, nowMs: number) {
     const { cachegroups, rows, disputed } = document;
@@ -47,7 +52,8 @@ export class CacheTable {
     for (const row of readRows(document)) {
       const known = before.get(row.name);
       if (known === undefined) hasNewNames = true;
-      else if (known.condition !== conditionOf(row.state, row.status)) known.changedMs = nowMs;
+      else if (known.condition !== conditionOf(row.state, row.status, row.isUnconfirmed))
+        known.changedMs = nowMs;
       const cache = known ?? newCache(row.name);
       caches.set(row.name, applyRow(cache, row, cachegroups[row.cachegroup], disputes.has(row.name)));
     }
@@ -61,7 +67,12 @@ export class CacheTable {
 /** A search finds the words on the screen as well as those in the logs. */
 function searchedText(cache: Cache) {
   const { name, cachegroup, type, status, reason, cause, isDisputed, upFrom } = cache;
-  const marks = [isDisputed && 'disputed', upFrom !== null && 'path lost', isOutlier(cache) && '5xx'];
+  const marks = [
+    cache.isUnconfirmed && 'unconfirmed',
+    isDisputed && 'disputed',
+    upFrom !== null && 'path lost',
+    isOutlier(cache) && '5xx',
+  ];
   const words = [name, cachegroup, type, status, reason, cause && causeText(cause), ...marks];
   return words.filter(Boolean).join(' ').toLowerCase();
 }
@@ -86,11 +97,7 @@ function matchesState(cache: Cache, picked: Pickable) {
 /** Returns true if a cache is available but needs attention. */
 export const hasWarning = (cache: Cache) =>
   cache.condition === 'available' &&
-  (cache.isUnconfirmed ||
-    cache.upFrom !== null ||
-    cache.downFamily !== null ||
-    cache.keptBy !== null ||
-    isOutlier(cache));
+  (cache.upFrom !== null || cache.downFamily !== null || cache.keptBy !== null || isOutlier(cache));
 
 /**
  * Returns the caches that pass the filter, sorted as it specifies.
@@ -127,8 +134,19 @@ function searchFor(word: string, texts: ReadonlyMap<Cache, string>, index: Cache
   return (cache: Cache) => hasWord(cache) || names.has(cache.name);
 }
 
-export const sinceOf = ({ sinceMs, isLonger }: Cache) =>
-  sinceMs === null ? null : { timeMs: sinceMs, isLonger };
+/** Returns the start of what the row shows: of its trouble, if it has one, and otherwise of its state. */
+export function sinceOf(cache: Cache): Since | null {
+  const { sinceMs, isLonger, troubleSince, condition, keptBy, past } = cache;
+  const ofState = sinceMs === null ? null : { timeMs: sinceMs, isLonger };
+  if (past !== undefined || (condition !== 'unconfirmed' && !hasWarning(cache))) return ofState;
+  // For a kept cache, `sinceMs` is the start of that, also in earlier releases.
+  return troubleSince ?? (keptBy !== null && condition === 'available' ? ofState : null);
+}
+
+function rankOf(cache: Cache) {
+  if (cache.condition !== 'available') return RANK[cache.condition] - (cache.isDisputed ? 0.5 : 0);
+  return RANK[cache.isDisputed ? 'disputed' : hasWarning(cache) ? 'warning' : 'available'];
+}
 
 function sortValue(
   key: SortKey,
@@ -137,8 +155,7 @@ function sortValue(
 ): (cache: Cache) => string | number | null {
   switch (key) {
     case 'condition':
-      // Disputed caches and those with a warning sort before other available ones.
-      return (cache) => RANK[cache.condition] - (cache.isDisputed ? 0.5 : hasWarning(cache) ? 0.25 : 0);
+      return rankOf;
     case 'since':
       return (cache) => ageRank(sinceOf(cache));
     case 'reason': {
@@ -148,6 +165,8 @@ function sortValue(
     }
     case 'use':
       return useOfCache;
+    case 'healthMs':
+      return ({ responseMs }) => responseMs;
     case 'polledBy':
       return ({ cachegroup }) => pollerOf(cachegroup);
     default:
@@ -159,6 +178,7 @@ function sortValue(
 export function countCaches(caches: readonly Cache[]) {
   const numbers: Record<Pickable, number> = {
     down: 0,
+    unconfirmed: 0,
     waiting: 0,
     out: 0,
     available: 0,
@@ -168,7 +188,10 @@ export function countCaches(caches: readonly Cache[]) {
     held: 0,
     errors: 0,
   };
-  const cachegroups = new Map<string, { all: number; available: number; down: number }>();
+  const cachegroups = new Map<
+    string,
+    { all: number; available: number; unconfirmed: number; down: number }
+  >();
   const types = new Set<string>();
   for (const cache of caches) {
     const { condition, isDisputed, upFrom, keptBy, heldFor, cachegroup, type } = cache;
@@ -179,11 +202,10 @@ export function countCaches(caches: readonly Cache[]) {
     if (heldFor !== null) numbers.held++;
     if (isOutlier(cache)) numbers.errors++;
     types.add(type);
-    const group = cachegroups.get(cachegroup) ?? { all: 0, available: 0, down: 0 };
+    const group = cachegroups.get(cachegroup) ?? { all: 0, available: 0, unconfirmed: 0, down: 0 };
     cachegroups.set(cachegroup, group);
     group.all++;
-    if (condition === 'available') group.available++;
-    else if (condition === 'down') group.down++;
+    if (condition !== 'waiting' && condition !== 'out') group[condition]++;
   }
   return { all: caches.length, numbers, cachegroups, types: [...types].sort() };
 }

@@ -13,7 +13,7 @@ export function reasonOf(cache: Cache) {
 
 export const unconfirmedNote = ({ isUnconfirmed }: Cache) =>
   isUnconfirmed
-    ? 'No monitor can confirm this state now, so routers get the last known one. Check the monitors that should poll this cache.'
+    ? 'This is only the last known state: no monitor can confirm it now, or this one refuses routers. Check the monitors that should poll this cache.'
     : '';
 
 function findingsOf(cache: Cache) {
@@ -25,6 +25,7 @@ function findingsOf(cache: Cache) {
 const WITHOUT_REASON: Record<Exclude<Condition, 'out'>, string> = {
   waiting: 'not polled yet',
   available: 'reported available by another monitor',
+  unconfirmed: 'reported available by another monitor',
   down: 'reported down by another monitor',
 };
 
@@ -43,8 +44,9 @@ function withDispute(cache: Cache, text: string) {
   if (!isDisputed || keptBy !== null) return text;
   if (upFrom !== null) return cause && reachedBy(cause) && !familyFailure ? text : `${text}; disputed`;
   if (peerCause !== null && condition === 'down') return `${causeText(peerCause)}; disputed: available here`;
-  const peers = own !== null && own !== (condition === 'available') ? 'peers see' : 'a peer sees';
-  if (!(own ?? condition === 'available')) return `${text}; disputed: ${peers} it available`;
+  const isAvailable = condition === 'available' || condition === 'unconfirmed';
+  const peers = own !== null && own !== isAvailable ? 'peers see' : 'a peer sees';
+  if (!(own ?? isAvailable)) return `${text}; disputed: ${peers} it available`;
   return `disputed: ${peers} it down; ${text === 'available' ? 'available here' : `here ${text}`}`;
 }
 

@@ -10,15 +10,14 @@ export interface Cachegroup extends Load {
   readonly name: string;
   /** The group of monitors, or empty in legacy mode. */
   readonly polledBy: string;
-  /** The numbers of caches that a minimum keeps up, that are in their last known state, and so on. */
+  /** The numbers of caches that a minimum keeps up, that have lost a path, and so on. */
   readonly kept: number;
-  readonly unconfirmed: number;
   readonly pathLost: number;
   readonly outliers: number;
+  readonly past?: Cache['past'];
 }
 
-type CountedCache = MeasuredCache &
-  Partial<Pick<Cache, 'keptBy' | 'isUnconfirmed' | 'upFrom' | 'typicalErrorShare'>>;
+type CountedCache = MeasuredCache & Partial<Pick<Cache, 'keptBy' | 'upFrom' | 'typicalErrorShare' | 'past'>>;
 
 export const cachegroupsOf = (
   caches: readonly CountedCache[],
@@ -29,9 +28,9 @@ export const cachegroupsOf = (
     name,
     polledBy: pollerOf(name),
     kept: members.filter(({ keptBy }) => keptBy != null).length,
-    unconfirmed: members.filter(({ isUnconfirmed }) => isUnconfirmed).length,
     pathLost: members.filter(({ upFrom }) => upFrom != null).length,
     outliers: members.filter(({ typicalErrorShare }) => typicalErrorShare != null).length,
+    ...(members[0]?.past && { past: members[0].past }),
   }));
 
 export interface CachegroupState {
@@ -60,9 +59,18 @@ const STATES: readonly CachegroupState[] = [
   trouble('Full', 'bad', (one) => levelOf(one) === 'bad'),
   trouble('Kept up', 'bad', (one) => one.kept > 0),
   trouble('Nearly full', 'warn', (one) => levelOf(one) === 'warn'),
+  // The history has the peak of such a period, but not the use at each moment.
+  trouble('Over 80 %', 'warn', (one) => one.past?.isCachegroupNearlyFull === true),
   trouble('Some down', 'warn', (one) => one.down > 0),
   trouble('Serves 5xx', 'warn', (one) => one.outliers > 0),
   trouble('Path lost', 'warn', (one) => one.pathLost > 0),
+  {
+    word: 'Unknown',
+    sign: '?',
+    level: 'unknown',
+    mark: 'unknown',
+    applies: (one) => one.waiting > 0 && 'past' in one,
+  },
   { word: 'Waiting', sign: '…', level: 'unknown', mark: 'unknown', applies: (one) => one.waiting > 0 },
   { word: 'Out', sign: '–', level: 'unknown', mark: 'out', applies: (one) => one.available === 0 },
   { ...UP, word: 'Has room', applies: (one) => levelOf(one) === 'good' },
@@ -104,8 +112,8 @@ const sortValues: Record<CachegroupSortKey, (cachegroup: Cachegroup) => string |
 };
 
 /** Returns the capacity of the available caches, or null if none of them is measured. */
-export function knownCapacity({ available, usableKbps }: Load) {
-  return available > 0 && usableKbps === 0 ? null : usableKbps;
+export function knownCapacity({ available, unconfirmed, usableKbps }: Load) {
+  return available + unconfirmed > 0 && usableKbps === 0 ? null : usableKbps;
 }
 
 /** Returns the cachegroups that match all search words, sorted as selected. */

@@ -3,26 +3,30 @@
 import { CacheIndex, CacheTable, countCaches, pick } from './cache-table.ts';
 import { CachesView, conditionWords } from './caches-view.ts';
 import { levelOf, loadOf } from './capacity.ts';
-import { survivalText, useText } from './capacity-texts.ts';
+import { andUnconfirmed, survivalText, useText } from './capacity-texts.ts';
 import { byId, element, placeInOrder, replaceChanged, setAttribute, setText } from './dom.ts';
 import { count, lastingText, listOf, plural } from './format.ts';
 import { monitorNow, Reader } from './monitor-api.ts';
 import { NameSet } from './names.ts';
 import { initialState, writeState } from './page-state.ts';
 import { keptNotice, outlierNotice } from './protection.ts';
-import { conditionOfService } from './services-view.ts';
+import { cachesUp, conditionOfService } from './services-view.ts';
 import { silenceLinks } from './silence.ts';
 import type {
   Cache,
   CacheIndexDocument,
   CacheTableDocument,
   DeliveryService,
+  Moment,
   PageState,
   SortKey,
 } from './types.ts';
 
 /** These filters stay hidden until a cache matches. */
-const RARE_FILTERS = ['path-lost', 'kept', 'held', 'errors'] as const;
+const RARE_FILTERS = ['unconfirmed', 'path-lost', 'kept', 'held', 'errors'] as const;
+
+/** The history cannot tell which caches matched these filters. */
+const UNRECORDED_FILTERS: readonly string[] = ['disputed', 'held', 'errors'];
 
 interface CachesPanelOptions {
   readonly navigate: (change: Partial<PageState>) => void;
@@ -30,6 +34,8 @@ interface CachesPanelOptions {
   readonly pollerOf: (cachegroup: string) => string;
   readonly ownerOf: (cachegroup: string) => string;
   readonly serviceOf: (xmlId: string) => DeliveryService | undefined;
+  /** Returns the time that the table is from: now, or a past moment. */
+  readonly shownMs: () => number;
 }
 
 export class CachesPanel {
@@ -37,6 +43,7 @@ export class CachesPanel {
   counts = countCaches([]);
   view;
   #state = initialState;
+  #hasTable = false;
   /** Null until a search needs it and the monitor has responded. */
   #index: CacheIndex | null = null;
   #indexReader = new Reader<CacheIndexDocument>({
@@ -51,10 +58,11 @@ export class CachesPanel {
   readonly #options;
 
   constructor(options: CachesPanelOptions) {
-    const { navigate, onSort, pollerOf } = options;
+    const { navigate, onSort, pollerOf, shownMs } = options;
     this.#options = options;
     this.view = new CachesView({
       pollerOf,
+      shownMs,
       names: this.table.names,
       onSort,
       onOpen: (cache, index) => {
@@ -67,8 +75,29 @@ export class CachesPanel {
 
   update(document: CacheTableDocument) {
     this.table.update(document, Date.now());
+    this.#showTable();
+  }
+
+  /** Shows the caches of a past moment. */
+  showPast({ table, fullCachegroups }: Moment) {
+    const full = new Set(fullCachegroups.map(({ cachegroup }) => cachegroup));
+    this.table.clear();
+    this.table.update({ ...table, disputed: [] } as unknown as CacheTableDocument, 0);
+    for (const cache of this.table.all) cache.past = { isCachegroupNearlyFull: full.has(cache.cachegroup) };
+    this.#showTable();
+  }
+
+  #showTable() {
+    this.#hasTable = true;
     this.counts = countCaches(this.table.all);
     this.draw();
+  }
+
+  /** Forgets all caches, because the page goes to another time. */
+  clear() {
+    this.table.clear();
+    this.counts = countCaches([]);
+    this.#hasTable = false;
   }
 
   filter(state: PageState) {
@@ -98,8 +127,12 @@ export class CachesPanel {
     setText(byId('caches-count'), isFiltered ? `${picked.length} of ${counts.all}` : `${counts.all} caches`);
     byId('clear-filters').hidden = !isFiltered;
     const isSearching = this.#index === null && (state.text !== '' || state.ds !== '');
-    const none = isSearching ? 'Searching…' : 'No cache matches. Clear the filters to see all.';
-    setText(byId('caches-empty'), counts.all === 0 ? 'This monitor has no caches.' : none);
+    const isUnrecorded = state.at !== '' && UNRECORDED_FILTERS.includes(state.condition);
+    const why = isUnrecorded ? 'The history does not have this filter.' : 'No cache matches.';
+    const none = isSearching ? 'Searching…' : `${why} Clear the filters to see all.`;
+    const noCaches =
+      state.at === '' ? 'This monitor has no caches.' : 'The history has no caches for that time.';
+    setText(byId('caches-empty'), !this.#hasTable ? 'Loading…' : counts.all === 0 ? noCaches : none);
     this.#drawCounts();
     this.#drawScope();
     this.#troubledGroups.show(
@@ -136,10 +169,10 @@ export class CachesPanel {
 
   /** Shows one line each for the selected delivery service and cachegroup. */
   #drawScope() {
-    const { ds, cachegroup } = this.#state;
+    const { ds, cachegroup, at } = this.#state;
     const lines = [
-      ...(ds === '' ? [] : [serviceLine(ds, this.#options.serviceOf(ds))]),
-      ...(cachegroup === '' ? [] : [cachegroupLine(cachegroup, this.table.all)]),
+      ...(ds === '' || at !== '' ? [] : [serviceLine(ds, this.#options.serviceOf(ds))]),
+      ...(cachegroup === '' ? [] : [cachegroupLine(cachegroup, this.table.all, at !== '')]),
     ];
     byId('scope').hidden = lines.length === 0;
     replaceChanged(byId('scope'), lines);
@@ -150,9 +183,10 @@ function serviceLine(xmlId: string, service: DeliveryService | undefined) {
   const name = element('b', {}, `Delivery service ${xmlId}`);
   if (service === undefined)
     return element('p', {}, name, element('span', {}, 'is not known to this monitor'));
-  const { since, caches, cachesAvailable, reason } = service;
+  const { since, caches, cachesUnconfirmed, reason } = service;
   const condition = conditionOfService(service);
-  const lasting = since == null ? '' : ` for ${lastingText(since, monitorNow())}`;
+  const lasting =
+    since == null || condition === 'unconfirmed' ? '' : ` for ${lastingText(since, monitorNow())}`;
   return element(
     'p',
     { 'data-condition': condition },
@@ -161,28 +195,29 @@ function serviceLine(xmlId: string, service: DeliveryService | undefined) {
     element(
       'span',
       {},
-      `${count(cachesAvailable)} of ${count(caches)} caches available${reason && `; ${reason}`}`,
+      `${count(cachesUp(service))} of ${count(caches)} caches available${andUnconfirmed(cachesUnconfirmed)}${reason && `; ${reason}`}`,
     ),
     ...(condition === 'down' ? silenceLinks('delivery_service', xmlId) : []),
   );
 }
 
-function cachegroupLine(cachegroup: string, caches: readonly Cache[]) {
+function cachegroupLine(cachegroup: string, caches: readonly Cache[], isPast: boolean) {
   const load = loadOf(caches.filter((cache) => cache.cachegroup === cachegroup));
-  const { caches: all, available, down } = load;
+  const { caches: all, available, unconfirmed, waiting, down } = load;
+  const rest = andUnconfirmed(unconfirmed) + (isPast && waiting > 0 ? `, ${count(waiting)} unknown` : '');
   return element(
     'p',
     {},
     element('b', {}, `Cachegroup ${cachegroup}`),
-    element('span', {}, `${count(available)} of ${count(all)} caches available`),
-    ...(available === 0
+    element('span', {}, `${count(available)} of ${count(all)} caches available${rest}`),
+    ...(available === 0 || isPast
       ? []
       : [
           element('span', { class: 'use-text', 'data-level': levelOf(load) }, useText(load)),
           element('span', {}, `Survives losing its largest cache? ${survivalText(load)}`),
         ]),
     element('a', { href: writeState({ view: 'events', cachegroup }) }, 'Events'),
-    ...(down > 0 ? silenceLinks('cachegroup', cachegroup) : []),
+    ...(down > 0 && !isPast ? silenceLinks('cachegroup', cachegroup) : []),
   );
 }
 

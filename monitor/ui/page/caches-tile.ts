@@ -1,6 +1,7 @@
 /** The first tile: how many caches are available. */
 
 import { count } from './format.ts';
+import { cacheCountsIn, refusalIn } from './overview.ts';
 import { hasNoResults } from './status.ts';
 import type { Overview } from './types.ts';
 
@@ -8,8 +9,7 @@ export const NO_CONFIGURATION = 'no configuration';
 export const NO_VERDICTS = 'no verdicts';
 
 /** Returns true if routers get current verdicts from this monitor. */
-export const hasVerdicts = (overview: Overview) =>
-  overview.closedBecause === null && overview.quorumProblem === null && !hasNoResults(overview);
+export const hasVerdicts = (overview: Overview) => refusalIn(overview) === null && !hasNoResults(overview);
 
 interface CachesTile {
   readonly level: 'good' | 'warn' | 'bad';
@@ -17,14 +17,14 @@ interface CachesTile {
   readonly all: string;
   readonly headline: string;
   readonly rest: string;
-  /** The parts of its bar. */
+  /** The parts of its bar. `waiting` includes the unconfirmed caches. */
   readonly shares: Readonly<Record<'available' | 'down' | 'waiting' | 'out', number>>;
 }
 
 export function cachesTile(overview: Overview): CachesTile {
-  const { caches, protection, snapshot, unconfirmed = 0 } = overview;
-  const { all, available, down, unpolled, outOfService: out } = caches;
-  const shares = { available, down, waiting: unpolled, out };
+  const { protection, snapshot } = overview;
+  const { all, up, unconfirmed, down, waiting, out } = cacheCountsIn(overview);
+  const shares = { available: up, down, waiting: waiting + unconfirmed, out };
   // Zeros would look like a healthy CDN, and so would last states in a total outage.
   if (snapshot === null)
     return {
@@ -35,28 +35,30 @@ export function cachesTile(overview: Overview): CachesTile {
       rest: '',
       shares,
     };
-  const isStarting = unpolled > 0 && overview.failedPolls == null && overview.quorumProblem === null;
-  if (!hasVerdicts(overview) && !isStarting)
+  if (!hasVerdicts(overview)) {
+    const isAboutToOpen = refusalIn(overview)?.code === 'not-ready' && overview.failedPolls == null;
+    const parts = Object.entries({ unconfirmed: up + unconfirmed, down, waiting });
     return {
-      level: overview.closedBecause !== null && overview.failedPolls == null ? 'warn' : 'bad',
+      level: isAboutToOpen && down === 0 ? 'warn' : 'bad',
       available: '?',
       all: count(all),
       headline: NO_VERDICTS,
-      rest: `· last seen: ${count(available)} up, ${count(down)} down`,
-      shares: { available: 0, down: 0, waiting: all - out, out },
+      rest: parts.flatMap(([word, some]) => (some > 0 ? `· ${count(some)} ${word}` : [])).join(' '),
+      shares: { available: 0, down, waiting: all - out - down, out },
     };
+  }
   const rest = [
-    unconfirmed > 0 && `${count(unconfirmed)} in last known state`,
+    unconfirmed > 0 && `${count(unconfirmed)} unconfirmed`,
     protection.kept > 0 && `${count(protection.kept)} kept`,
-    unpolled > 0 && `${count(unpolled)} waiting`,
+    waiting > 0 && `${count(waiting)} waiting`,
     out > 0 && `${count(out)} out of service`,
   ].filter(Boolean);
   const held = protection.held > 0 ? `(${count(protection.held)} held)` : '';
-  const hasWarning = unpolled + unconfirmed + protection.kept + protection.outliers > 0 || available === 0;
-  const none = all === 0 ? 'no caches' : unpolled + unconfirmed > 0 ? 'none known down' : 'none down';
+  const hasWarning = waiting + unconfirmed + protection.kept + protection.outliers > 0 || up === 0;
+  const none = all === 0 ? 'no caches' : waiting + unconfirmed > 0 ? 'none known down' : 'none down';
   return {
     level: down > 0 ? 'bad' : hasWarning ? 'warn' : 'good',
-    available: count(available),
+    available: count(up),
     all: count(all),
     headline: down === 0 ? none : `${count(down)} down`,
     rest: [held, ...rest].join(' · ').trim(),

@@ -18,6 +18,7 @@ import { VirtualList } from './virtual-list.ts';
 /** Each condition has a symbol and a label, so that it does not depend on colour. */
 export const conditionWords: Record<Condition, { sign: string; word: string }> = {
   down: { sign: '✕', word: 'Down' },
+  unconfirmed: { sign: '?', word: 'Unconfirmed' },
   waiting: { sign: '…', word: 'Waiting' },
   out: { sign: '–', word: 'Out' },
   available: { sign: '✓', word: 'Up' },
@@ -27,13 +28,15 @@ const holdWords = { overload: 'Held', errors: 'Ejected' };
 
 export function wordsOf(cache: Cache) {
   const { sign, word } = conditionWords[cache.condition];
+  if (cache.past !== undefined && cache.condition === 'waiting') return { sign: '?', word: 'Unknown' };
+  if (cache.condition === 'unconfirmed') return { sign, word };
   if (cache.heldFor !== null) return { sign, word: holdWords[cache.heldFor] };
   return { sign: hasWarning(cache) ? '!' : sign, word: cache.keptBy === null ? word : 'Kept' };
 }
 
 const columns: readonly { key: SortKey | ''; name: string; title: string; className: string }[] = [
   { key: 'condition', name: 'State', title: 'state reported to routers', className: 'c-state' },
-  { key: 'since', name: 'For', title: 'time in this state', className: 'c-since' },
+  { key: 'since', name: 'For', title: 'time in this state, or with this trouble', className: 'c-since' },
   { key: 'name', name: 'Cache', title: 'host name', className: 'c-name' },
   {
     key: '',
@@ -46,6 +49,12 @@ const columns: readonly { key: SortKey | ''; name: string; title: string; classN
   { key: 'polledBy', name: 'Polled by', title: 'group of monitors that polls it', className: 'c-poller' },
   { key: 'type', name: 'Type', title: 'edge or mid', className: 'c-type' },
   { key: 'reason', name: 'Status and reason', title: 'the cause, and who saw it', className: 'c-reason' },
+  {
+    key: 'healthMs',
+    name: 'Response',
+    title: 'response time: the duration of the last health poll, for the monitor that polls the cache',
+    className: 'c-poll num',
+  },
   { key: 'loadAverage', name: 'Load', title: 'one-minute load average', className: 'c-load num' },
   {
     key: 'kbps',
@@ -67,13 +76,10 @@ const columns: readonly { key: SortKey | ''; name: string; title: string; classN
   },
   { key: 'connections', name: 'Conns', title: 'connected clients', className: 'c-conns num' },
   { key: '', name: 'v4 v6', title: 'available over IPv4 and IPv6', className: 'c-families' },
-  {
-    key: 'healthMs',
-    name: 'Poll',
-    title: 'duration of the last successful health poll',
-    className: 'c-poll num',
-  },
 ];
+
+/** A response time stands out from here on. It is half of the default timeout. */
+const SLOW_MS = 1000;
 
 /** The time for which a changed row is highlighted. */
 const FLASH_MS = 6000;
@@ -83,6 +89,8 @@ interface CachesViewOptions {
   readonly onOpen: (cache: Cache, index: number) => void;
   readonly pollerOf: (cachegroup: string) => string;
   readonly names: CacheTable['names'];
+  /** Returns the time that the rows are from: now, or a past moment. */
+  readonly shownMs: () => number;
 }
 
 export class CachesView {
@@ -115,6 +123,11 @@ export class CachesView {
     for (const [key, head] of this.#heads) {
       setAttribute(head, 'aria-sort', key !== sort ? 'none' : descending ? 'descending' : 'ascending');
     }
+    setAttribute(this.#grid, 'data-sort', sort);
+    this.#grid.classList.toggle(
+      'long-states',
+      caches.some(({ condition, past }) => condition === 'unconfirmed' || (past && condition === 'waiting')),
+    );
     this.#list.set(caches);
     byId('caches-empty').hidden = caches.length > 0;
   }
@@ -160,6 +173,7 @@ export class CachesView {
     const poller = nameCell('c-poller');
     const type = cell('c-type');
     const reason = cell('c-reason');
+    const poll = cell('c-poll num');
     const load = cell('c-load num');
     const kbps = cell('c-kbps num');
     const use = meter(null, 'use');
@@ -169,7 +183,6 @@ export class CachesView {
     const connections = cell('c-conns num');
     const [v4, v6] = [element('span'), element('span')];
     cell('c-families', v4, v6);
-    const poll = cell('c-poll num');
     let shown: Cache | null = null;
     node.addEventListener('click', () => {
       if (shown !== null) this.#options.onOpen(shown, this.#list.items.indexOf(shown));
@@ -184,8 +197,8 @@ export class CachesView {
       setAttribute(node, 'data-fresh', String(Date.now() - cache.changedMs < FLASH_MS));
       setText(sign, words.sign);
       setText(word, words.word);
-      showSince(since, sinceOf(cache));
-      const { names, pollerOf } = this.#options;
+      const { names, pollerOf, shownMs } = this.#options;
+      showSince(since, sinceOf(cache), shownMs());
       name.show(cache.name, names.caches);
       this.#dayCells.set(dayCell, cache.name);
       const day = this.#days.of(cache.name);
@@ -206,26 +219,34 @@ export class CachesView {
       setAttribute(kbps, 'data-use', share === null ? '' : ` · ${percent(share)} used`);
       setText(errors, errorPercent(cache.errorShare));
       setText(connections, count(cache.connections));
-      showFamily(v4, 'IPv4', cache.ipv4);
-      showFamily(v6, 'IPv6', cache.ipv6);
-      setText(poll, cache.healthMs === 0 ? '–' : interval(cache.healthMs));
+      showFamily(v4, 'IPv4', cache.ipv4, cache.isUnconfirmed);
+      showFamily(v6, 'IPv6', cache.ipv6, cache.isUnconfirmed);
+      setText(poll, cache.responseMs === null ? '–' : interval(cache.responseMs));
+      setAttribute(poll, 'data-slow', String((cache.responseMs ?? 0) >= SLOW_MS));
     };
     return { node, show };
   }
 }
 
 /** Writes the age of a state into a cell. */
-export function showSince(target: HTMLElement, since: Since | null) {
-  setText(target, since === null ? '' : lastingText(since, monitorNow()));
+export function showSince(target: HTMLElement, since: Since | null, nowMs = monitorNow()) {
+  setText(target, since === null ? '' : lastingText(since, nowMs));
   const before = since?.isLonger ? 'before ' : '';
   setAttribute(target, 'title', since === null ? '' : `since ${before}${dateAndTime(since.timeMs)}`);
 }
 
 /** @param isUp null without an address */
-function showFamily(target: HTMLElement, family: string, isUp: boolean | null) {
-  setAttribute(target, 'class', isUp === null ? 'family none' : isUp ? 'family up' : 'family down');
-  setText(target, isUp === null ? '–' : isUp ? '✓' : '✕');
-  const label = isUp === null ? `no ${family} address` : `${family} ${isUp ? 'available' : 'not available'}`;
+function showFamily(target: HTMLElement, family: string, isUp: boolean | null, isUnconfirmed: boolean) {
+  const [kind, sign, label]: readonly [string, string, string] =
+    isUp === null
+      ? ['none', '–', `no ${family} address`]
+      : !isUp
+        ? ['down', '✕', `${family} not available`]
+        : isUnconfirmed
+          ? ['none', '?', `${family} unconfirmed`]
+          : ['up', '✓', `${family} available`];
+  setAttribute(target, 'class', `family ${kind}`);
+  setText(target, sign);
   setAttribute(target, 'title', label);
   setAttribute(target, 'aria-label', label);
   setAttribute(target, 'role', 'img');

@@ -8,13 +8,20 @@ import type { Overview } from './types.ts';
 export const usePercent = percent;
 
 /** `95 % of 30.0 Gbps used`, or the reason why the use is unknown. */
-export function useText(load: Pick<Load, 'available' | 'demandKbps' | 'usableKbps' | 'unmeasured'>) {
-  if (load.available === 0) return 'no cache available';
+export function useText(
+  load: Pick<Load, 'available' | 'demandKbps' | 'usableKbps' | 'unmeasured'> &
+    Partial<Pick<Load, 'unconfirmed' | 'waiting'>>,
+) {
+  if (load.available + (load.unconfirmed ?? 0) + (load.waiting ?? 0) === 0) return 'no cache available';
   const use = useOf(load);
   if (use === null) return 'use unknown';
   const text = `${usePercent(use)} of ${bitRate(load.usableKbps)} used`;
   return load.unmeasured > 0 ? `${text} (${partialText(load.unmeasured)})` : text;
 }
+
+/** Returns the words that follow a count of available caches, such as `, 3 unconfirmed`, or an empty string. */
+export const andUnconfirmed = (unconfirmed = 0) =>
+  unconfirmed === 0 ? '' : `, ${count(unconfirmed)} unconfirmed`;
 
 export const partialText = (unmeasured: number) => `partial: ${plural(unmeasured, 'cache')} not measured`;
 

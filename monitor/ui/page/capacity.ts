@@ -26,6 +26,8 @@ export function useOfCache(cache: Pick<MeasuredCache, 'kbps' | 'capacityKbps' | 
 export interface Load {
   caches: number;
   available: number;
+  /** They count in the use, because routers may still send clients to them. */
+  unconfirmed: number;
   down: number;
   waiting: number;
   /** Available or waiting caches whose traffic or capacity is unknown. They count in neither part of the use. */
@@ -41,7 +43,7 @@ export interface Load {
 }
 
 export function loadOf(caches: readonly MeasuredCache[]): Load {
-  const counts = { caches: caches.length, available: 0, down: 0, waiting: 0, unmeasured: 0 };
+  const counts = { caches: caches.length, available: 0, unconfirmed: 0, down: 0, waiting: 0, unmeasured: 0 };
   const sums = { demandKbps: 0, usableKbps: 0, largestKbps: 0 };
   const load: Load = { ...counts, ...sums, kbps: null };
   for (const cache of caches) {
@@ -54,7 +56,7 @@ export function loadOf(caches: readonly MeasuredCache[]): Load {
       continue;
     }
     load.demandKbps += kbps;
-    if (condition !== 'available') continue;
+    if (condition !== 'available' && condition !== 'unconfirmed') continue;
     load.usableKbps += fullKbps;
     load.largestKbps = Math.max(load.largestKbps, fullKbps);
   }
@@ -79,7 +81,8 @@ export const useOf = ({ demandKbps, usableKbps }: Pick<Load, 'demandKbps' | 'usa
 export const sendingOf = (load: Load) => (useOf(load) === null ? load.kbps : load.demandKbps);
 
 /** Returns true if failures have left no cache. Taking all caches out of service is not a failure. */
-export const hasFailed = ({ available, waiting, down }: Load) => available + waiting === 0 && down > 0;
+export const hasFailed = ({ available, unconfirmed, waiting, down }: Load) =>
+  available + unconfirmed + waiting === 0 && down > 0;
 
 export type UseLevel = 'good' | 'unknown' | 'warn' | 'bad';
 
@@ -90,7 +93,7 @@ export function levelOfUse(use: number | null, isPartial: boolean): UseLevel {
 }
 
 export const levelOf = (load: Load): UseLevel =>
-  hasFailed(load) ? 'bad' : levelOfUse(useOf(load), load.unmeasured > 0);
+  hasFailed(load) ? 'bad' : levelOfUse(useOf(load), load.unmeasured + load.unconfirmed > 0);
 
 export interface Survival {
   /** `barely` means that the other caches would be full. */
@@ -101,6 +104,7 @@ export interface Survival {
 
 /** Returns whether the other caches could carry the traffic if the largest available one failed. */
 export function survivalOf(load: Load): Survival {
+  if (load.unconfirmed > 0) return { answer: 'unknown', use: null };
   if (load.available + load.waiting < 2) return { answer: 'no', use: null };
   const usableKbps = load.usableKbps - load.largestKbps;
   const use = useOf({ ...load, usableKbps });

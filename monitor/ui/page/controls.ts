@@ -83,6 +83,8 @@ interface Commands {
   readonly sort: (by: 'next column' | 'reverse') => void;
   /** 0 shows the whole map. */
   readonly zoom: (factor: number) => void;
+  /** Opens the time picker. */
+  readonly pickTime: () => void;
   readonly theme: () => void;
   readonly help: (isOpen: boolean) => void;
   /** Returns the number of rows on screen. */
@@ -113,6 +115,7 @@ export function listenToKeys(commands: Commands) {
     '=': () => commands.zoom(2),
     '-': () => commands.zoom(0.5),
     0: () => commands.zoom(0),
+    p: () => commands.pickTime(),
     t: () => commands.theme(),
     '/': () => commands.find(),
     '?': () => commands.help(true),
@@ -217,13 +220,19 @@ export function startCopyButtons() {
   }
 }
 
-/** @param tables builds the text for each button `csv-NAME` */
-export function startCsvButtons(tables: Readonly<Record<string, () => string | Promise<string>>>) {
+/**
+ * @param tables builds the text for each button `csv-NAME`
+ * @param shownMs returns the time that the open view is from
+ */
+export function startCsvButtons(
+  tables: Readonly<Record<string, () => string | Promise<string>>>,
+  shownMs: () => number,
+) {
   for (const [name, textOf] of Object.entries(tables)) {
     const button = byId(`csv-${name}`);
     button.addEventListener('click', async () => {
       try {
-        saveCsv(name, await textOf());
+        saveCsv(name, await textOf(), shownMs());
         setText(button, 'CSV');
       } catch {
         setText(button, 'No response; try CSV again');

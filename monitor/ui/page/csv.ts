@@ -1,12 +1,12 @@
 /** Exports tables as CSV files (RFC 4180). */
 
+import { sinceOf } from './cache-table.ts';
 import { type Cachegroup, knownCapacity } from './cachegroups.ts';
 import { survivalOf, useOf, useOfCache } from './capacity.ts';
 import { element } from './dom.ts';
 import { visible } from './format.ts';
 import { healthOf, stateOf } from './groups.ts';
-import { monitorNow } from './monitor-api.ts';
-import { conditionOfService } from './services-view.ts';
+import { cachesUp, conditionOfService } from './services-view.ts';
 import type {
   Cache,
   CdnPoint,
@@ -39,21 +39,24 @@ export function csvText<T>(columns: Columns<T>, items: readonly T[]) {
 const csvTime = (ms: number | null | undefined) =>
   ms == null ? '' : new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
 
-/** @param name the name of the table */
-export function saveCsv(name: string, text: string) {
+/**
+ * @param name the name of the table
+ * @param timeMs the time that its rows are from
+ */
+export function saveCsv(name: string, text: string, timeMs: number) {
   // Without the byte order mark, Excel does not read UTF-8.
   const url = URL.createObjectURL(new Blob(['\uFEFF', text], { type: 'text/csv;charset=utf-8' }));
-  const time = csvTime(monitorNow()).replace(' ', '-').replaceAll(':', '');
+  const time = csvTime(timeMs).replace(' ', '-').replaceAll(':', '');
   element('a', { href: url, download: `${name}-${time}.csv` }).click();
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }
 
 export const cacheColumns = (pollerOf: (cachegroup: string) => string): Columns<Cache> => ({
   cache: ({ name }) => name,
-  state: ({ condition }) => condition,
-  'since (UTC)': ({ sinceMs }) => csvTime(sinceMs),
-  'or longer': ({ isLonger }) => isLonger,
-  disputed: ({ isDisputed }) => isDisputed,
+  state: ({ condition, past }) => (past && condition === 'waiting' ? 'unknown' : condition),
+  'since (UTC)': (cache) => csvTime(sinceOf(cache)?.timeMs),
+  'or longer': (cache) => sinceOf(cache)?.isLonger ?? false,
+  disputed: ({ isDisputed, past }) => (past ? null : isDisputed),
   cachegroup: ({ cachegroup }) => cachegroup,
   'polled by': ({ cachegroup }) => pollerOf(cachegroup),
   type: ({ type }) => type,
@@ -61,15 +64,16 @@ export const cacheColumns = (pollerOf: (cachegroup: string) => string): Columns<
   reason: ({ reason }) => reason,
   'load average': ({ loadAverage }) => loadAverage,
   kbps: ({ kbps }) => kbps,
-  'capacity (kbps)': ({ capacityKbps }) => capacityKbps,
+  'capacity (kbps)': ({ capacityKbps, past }) => (past ? null : capacityKbps),
   connections: ({ connections }) => connections,
   IPv4: ({ ipv4 }) => ipv4,
   IPv6: ({ ipv6 }) => ipv6,
-  'poll (ms)': ({ healthMs }) => healthMs,
+  'poll (ms)': ({ healthMs, past }) => (past ? null : healthMs),
   'kept by': ({ keptBy }) => keptBy,
   'held for': ({ heldFor }) => heldFor,
   'share of 5xx': ({ errorShare }) => errorShare,
   use: (cache) => csvShare(useOfCache(cache)),
+  'response time (ms)': ({ responseMs }) => responseMs,
 });
 
 export const serviceColumns: Columns<DeliveryService> = {
@@ -79,12 +83,13 @@ export const serviceColumns: Columns<DeliveryService> = {
   'or longer': ({ since }) => since?.isLonger,
   type: ({ type }) => type,
   caches: ({ caches }) => caches,
-  'caches available': ({ cachesAvailable }) => cachesAvailable,
+  'caches available': cachesUp,
   'caches down': ({ cachesDown }) => cachesDown.count,
   kbps: ({ kbps }) => kbps,
   'requests per second': ({ tps }) => tps,
   reason: ({ reason }) => reason,
   'cachegroups without a cache': ({ cachegroupsDown }) => cachegroupsDown.join(' '),
+  'caches unconfirmed': ({ cachesUnconfirmed }) => cachesUnconfirmed,
 };
 
 const csvShare = (share: number | null) => (share === null ? null : Math.round(share * 1000) / 1000);
@@ -101,6 +106,7 @@ export const cachegroupColumns: Columns<Cachegroup> = {
   'survives losing its largest cache': (load) => survivalOf(load).answer,
   'use without its largest cache': (load) => csvShare(survivalOf(load).use),
   'polled by': ({ polledBy }) => polledBy,
+  'caches unconfirmed': ({ unconfirmed }) => unconfirmed,
 };
 
 export const memberColumns: Columns<{ group: MonitorGroup; member: GroupMember }> = {

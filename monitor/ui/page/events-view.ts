@@ -70,6 +70,8 @@ export class EventsView {
   /** This monitor's own event log, newest first. */
   #log: MonitorEvent[] = [];
   #latest: TimedIncident[] = [];
+  /** The past moment at which the sidebar ends, or null for the present. */
+  #untilMs: number | null = null;
   /** The incidents that pass the filters, or null until the monitor responds. */
   #found: TimedIncident[] | null = null;
   #foundCount = 0;
@@ -107,6 +109,15 @@ export class EventsView {
 
   start() {
     this.#readers.beside.start();
+  }
+
+  /** @param untilMs the past moment at which the sidebar ends, or null for the present */
+  showUntil(untilMs: number | null) {
+    [this.#untilMs, this.#latest] = [untilMs, []];
+    setText(byId('beside-title'), untilMs === null ? 'Events' : 'Events until then');
+    this.#lists.beside.show([]);
+    byId('beside-empty').hidden = true;
+    this.#readers.beside.follow(true, true);
   }
 
   filter(state: PageState) {
@@ -158,13 +169,13 @@ export class EventsView {
   #makeReaders() {
     return {
       beside: new Reader<IncidentsDocument>({
-        route: 'api/incidents',
+        route: () => (this.#untilMs === null ? 'api/incidents' : `api/incidents?to=${this.#untilMs}`),
         everyMs: 5000,
         show: ({ incidents, historyFromMs }) => {
           this.#latest = withEarlier(this.#latest, incidents, LINES.beside);
           this.#lists.beside.show(this.#latest);
           byId('beside-empty').hidden = this.#latest.length > 0;
-          setText(byId('beside-empty'), calmText(historyFromMs));
+          setText(byId('beside-empty'), this.#untilMs === null ? calmText(historyFromMs) : 'None recorded.');
         },
       }),
       view: new Reader<IncidentsDocument>({

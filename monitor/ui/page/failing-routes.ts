@@ -10,6 +10,7 @@ import type { GroupMember } from './types.ts';
 const parts: Readonly<Record<string, { readonly name: string; readonly selector: string }>> = {
   'api/overview': { name: 'the summary', selector: '.tile:not(#tile-services, #tile-groups)' },
   'api/caches': { name: 'the caches', selector: '#view-caches, #view-cachegroups, #view-map' },
+  'api/moment': { name: 'the past moment', selector: '#past-tiles' },
   'api/cache-index': { name: 'the search by address and service', selector: '#scope' },
   'api/delivery-services': { name: 'the delivery services', selector: '#view-services, #tile-services' },
   'api/monitor-groups': {

@@ -1,6 +1,6 @@
 /** The page state, and its form as a URL fragment: `#caches?state=down&q=london`. */
 
-import { parseMinute } from './time-filter.ts';
+import { momentText, parseMinute, parseMoment } from './time-filter.ts';
 import type {
   CachegroupSortKey,
   EventChoice,
@@ -43,6 +43,7 @@ export const viewKeys: Readonly<Record<ViewName, string>> = {
 
 export const pickables: readonly Pickable[] = [
   'down',
+  'unconfirmed',
   'waiting',
   'out',
   'available',
@@ -98,8 +99,11 @@ export const eventChoices: readonly EventChoice[] = ['', 'down', 'causes', 'disp
 
 export const trendRanges: readonly TrendRange[] = ['15m', '1h', '6h', '24h', '7d'];
 
+export const noCacheFilters = { text: '', cachegroup: '', type: '', ds: '', condition: '' } as const;
+
 export const initialState: Readonly<PageState> = {
   view: 'caches',
+  at: '',
   text: '',
   cachegroup: '',
   type: '',
@@ -137,6 +141,7 @@ const parameters: readonly [
   name: string,
   rule?: { values?: readonly string[]; flag?: string },
 ][] = [
+  ['at', 'at'],
   ['text', 'q'],
   ['cachegroup', 'cachegroup'],
   ['type', 'type'],
@@ -185,17 +190,26 @@ export function readState(fragment: string): PageState {
     if (parseMinute(state[end]) === null) state[end] = '';
     else state.period = 'custom';
   }
+  const atMs = parseMoment(state.at);
+  state.at = atMs === null ? '' : momentText(atMs);
   return state;
 }
 
-/** Returns the shortest fragment for a state. Missing parts have their initial values. */
-export function writeState(state: Partial<PageState>) {
+/** The moment that the page shows. */
+let shownAt = '';
+
+/**
+ * Returns the shortest fragment for a state. Missing parts have their initial values, except the moment: a link stays
+ * at the time that the page shows.
+ */
+export function writeState(given: Partial<PageState>) {
+  const state = { at: shownAt, ...given };
   const query = new URLSearchParams();
   for (const [key, parameter, { flag } = {}] of parameters) {
     const value = state[key] ?? initialState[key];
     if (value !== initialState[key]) query.set(parameter, flag ?? String(value));
   }
-  const text = query.toString();
+  const text = query.toString().replace(/^at=[^&]*/, decodeURIComponent);
   return `#${state.view ?? initialState.view}${text === '' ? '' : `?${text}`}`;
 }
 
@@ -225,7 +239,11 @@ export class Navigation {
   readonly #onChange;
 
   constructor(onChange: () => void) {
-    this.#onChange = onChange;
+    shownAt = this.#state.at;
+    this.#onChange = () => {
+      shownAt = this.#state.at;
+      onChange();
+    };
     addEventListener('popstate', () => {
       if (this.#isUndoing) {
         this.#isUndoing = false;
@@ -234,7 +252,7 @@ export class Navigation {
         return;
       }
       this.#state = readState(location.hash);
-      onChange();
+      this.#onChange();
     });
   }
 
@@ -260,14 +278,18 @@ export class Navigation {
     location.hash = writeState({ ...this.#state, ...change });
   }
 
-  /** Back undoes a change of the view, and closes what was opened. It does not undo filters or typing. */
+  /**
+   * Back undoes a change of the view or between past and present, and closes what was opened. It does not undo
+   * filters or typing.
+   */
   change(change: Partial<PageState>) {
     const before = this.#state;
     const state = { ...before, ...change };
     this.#state = state;
     const opened = openers.find((key) => !before[key] && state[key]);
     const closed = openers.find((key) => before[key] && !state[key] && history.state === key);
-    if (state.view !== before.view) history.pushState(null, '', writeState(state));
+    if (state.view !== before.view || !state.at !== !before.at)
+      history.pushState(null, '', writeState(state));
     else if (opened !== undefined) history.pushState(opened, '', writeState(state));
     else if (closed !== undefined && !this.#isUndoing) {
       this.#isUndoing = true;

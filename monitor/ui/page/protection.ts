@@ -12,7 +12,7 @@ export const errorPercent = (share: number | null) =>
 
 /** Returns the finding on an available outlier, or an empty string. An ejected cache has it in its status. */
 export const outlierText = ({ condition, errorShare, typicalErrorShare }: Cache) =>
-  typicalErrorShare === null || condition !== 'available'
+  typicalErrorShare === null || (condition !== 'available' && condition !== 'unconfirmed')
     ? ''
     : `5xx far above its cachegroup (${errorPercent(errorShare)}, cachegroup ${errorPercent(typicalErrorShare)})`;
 

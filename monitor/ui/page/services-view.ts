@@ -1,6 +1,7 @@
 /** The table of delivery services. Clicking one lists its caches. */
 
 import { conditionWords, showSince } from './caches-view.ts';
+import { andUnconfirmed } from './capacity-texts.ts';
 import { byId, element, meter, replaceChanged, setAttribute, setText } from './dom.ts';
 import { bitRate, count, wordsIn } from './format.ts';
 import { initialState, serviceSortKeys, writeState } from './page-state.ts';
@@ -66,11 +67,11 @@ export class ServicesView {
 }
 
 function rowOf(service: DeliveryService) {
-  const { xmlId, type, caches, cachesAvailable, kbps, tps } = service;
+  const { xmlId, type, caches, kbps, tps } = service;
   const condition = conditionOfService(service);
   const { sign, word } = conditionWords[condition];
   const since = element('td', { class: 'c-since' });
-  showSince(since, service.since ?? null);
+  showSince(since, condition === 'unconfirmed' ? null : (service.since ?? null));
   return element(
     'tr',
     { 'data-condition': condition },
@@ -86,8 +87,9 @@ function rowOf(service: DeliveryService) {
     element(
       'td',
       { class: 'num c-caches' },
-      `${cachesAvailable} of ${caches}`,
-      meter(availableShare(service), 'health'),
+      `${cachesUp(service)} of ${caches}${andUnconfirmed(service.cachesUnconfirmed)}`,
+      // The rest of the bar is red, which would call unconfirmed caches down.
+      service.cachesUnconfirmed > 0 ? '' : meter(availableShare(service), 'health'),
     ),
     element('td', { class: 'num c-kbps' }, bitRate(kbps)),
     element('td', { class: 'num wide' }, count(tps === null ? null : Math.round(tps))),
@@ -127,12 +129,18 @@ const linksTo = (kind: 'cache' | 'cachegroup', names: readonly string[]) =>
   ]);
 
 /** Steering services have no caches, so they are never available but not down either. */
-export const conditionOfService = ({ isAvailable, caches }: DeliveryService): Condition =>
-  isAvailable ? 'available' : caches > 0 ? 'down' : 'out';
+export function conditionOfService(service: DeliveryService): Condition {
+  if (!service.isAvailable) return service.caches > 0 ? 'down' : 'out';
+  return service.cachesUnconfirmed > 0 && cachesUp(service) === 0 ? 'unconfirmed' : 'available';
+}
+
+/** Returns the number of its caches that are confirmed to be available. */
+export const cachesUp = ({ cachesAvailable, cachesUnconfirmed = 0 }: DeliveryService) =>
+  cachesAvailable - cachesUnconfirmed;
 
 /** Returns the share of its caches that are available, or null if it has none. */
-const availableShare = ({ caches, cachesAvailable }: DeliveryService) =>
-  caches === 0 ? null : cachesAvailable / caches;
+const availableShare = (service: DeliveryService) =>
+  service.caches === 0 ? null : cachesUp(service) / service.caches;
 
 const sortValues: Record<ServiceSortKey, (service: DeliveryService) => string | number | null> = {
   // Services that are down come first, then those that have lost the most caches.
@@ -162,8 +170,10 @@ function pickServices(
   return sortedBy(passing, sortValues[serviceSort], serviceDescending, ({ xmlId }) => xmlId);
 }
 
-export const countServices = (services: readonly DeliveryService[]) => ({
-  count: services.length,
-  available: services.filter(({ isAvailable }) => isAvailable).length,
-  down: services.filter((service) => conditionOfService(service) === 'down').length,
-});
+export function countServices(services: readonly DeliveryService[]) {
+  const counts = { count: services.length, available: 0, unconfirmed: 0, down: 0, waiting: 0, out: 0 };
+  for (const service of services) counts[conditionOfService(service)]++;
+  return counts;
+}
+
+export type ServiceCounts = ReturnType<typeof countServices>;

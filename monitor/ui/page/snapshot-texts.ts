@@ -9,7 +9,7 @@ const STALE_MS = 600_000;
 
 export function snapshotTile(overview: Overview) {
   const { snapshot, nowMs } = overview;
-  if (snapshot === null) return { level: 'bad', age: '–', text: 'none yet', title: '' };
+  if (snapshot === null) return { level: 'bad', age: '–', text: 'none yet', title: '' } as const;
   const { dateMs, acceptedMs, source } = snapshot;
   const confirmed = `confirmed ${ago(acceptedMs, nowMs)}`;
   const problems = [
@@ -24,7 +24,7 @@ export function snapshotTile(overview: Overview) {
     age: dateMs === null ? 'unknown' : duration(Math.max(1000, nowMs - dateMs)),
     text: problem ?? confirmed,
     title: `snapshot of ${dateMs === null ? 'unknown date' : dateAndTime(dateMs)}, ${confirmed}`,
-  };
+  } as const;
 }
 
 /** Returns the notice about a snapshot that is held back or refused, or an empty string. */

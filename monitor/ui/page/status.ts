@@ -5,8 +5,9 @@
 import { FULL } from './capacity.ts';
 import { usePercent } from './capacity-texts.ts';
 import { byId, setAttribute, setText } from './dom.ts';
-import { count, plural, visible } from './format.ts';
+import { count, dayAndTime, plural, visible } from './format.ts';
 import { healthOf, lossOf, lostPeersOf } from './groups.ts';
+import { cacheCountsIn, isTotalOutage, refusalIn } from './overview.ts';
 import { haveRoutersStopped } from './routers.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
 import type { MonitorGroups, Overview } from './types.ts';
@@ -23,6 +24,7 @@ export class StatusSigns {
   #failing: readonly string[] = [];
   #answeredMs = 0;
   #isPaused = false;
+  #atMs: number | null = null;
 
   constructor() {
     setInterval(() => this.#show(), 1000);
@@ -40,6 +42,12 @@ export class StatusSigns {
     this.#show();
   }
 
+  /** @param atMs the past moment that the page shows, or null for the present */
+  setMoment(atMs: number | null) {
+    this.#atMs = atMs;
+    this.#show();
+  }
+
   /** @param routes the failing ones */
   setFailures(routes: readonly string[]) {
     this.#failing = routes;
@@ -51,19 +59,20 @@ export class StatusSigns {
     // A hidden page does not request all routes, so failures of the others may be outdated.
     const hasNoOverview = this.#failing.includes('api/overview');
     const silence = hasNoOverview ? 'not answering' : this.#isPaused ? 'paused' : null;
-    const { level, title } = summarizeStatus({ ...this.#known, silence });
+    const { level, title } = summarizeStatus({ ...this.#known, silence, atMs: this.#atMs });
     if (document.title !== visible(title)) document.title = visible(title);
     setAttribute(byId('icon'), 'href', iconOf(level));
     setAttribute(byId('icon'), 'data-level', level);
     const isAnswering = !hasNoOverview && Date.now() - this.#answeredMs < LIVE_MS;
-    const isLive = isAnswering && overview?.snapshot != null && !hasNoResults(overview);
+    const isLive =
+      this.#atMs === null && isAnswering && overview?.snapshot != null && !hasNoResults(overview);
     const isWhole = this.#failing.length === 0;
     setAttribute(byId('live'), 'data-live', String(isLive && isWhole));
     setText(byId('live'), !isLive ? 'not live' : isWhole ? 'live' : 'partly live');
   }
 }
 
-type Level = 'good' | 'warn' | 'bad' | 'unknown';
+type Level = 'good' | 'warn' | 'bad' | 'unknown' | 'past';
 
 /** Returns true if the monitor responds but has had no poll result or verdict for three intervals. */
 export const hasNoResults = ({ lastResultAgeMs, healthIntervalMs, pollTimeoutMs }: Overview) =>
@@ -76,9 +85,11 @@ interface KnownStatus {
   readonly silence: string | null;
   readonly servicesDown: number;
   readonly groups: MonitorGroups | null;
+  /** The past moment that the page shows, if it shows one. */
+  readonly atMs?: number | null;
 }
 
-export function summarizeStatus({ overview, silence, servicesDown, groups }: KnownStatus): {
+export function summarizeStatus({ overview, silence, servicesDown, groups, atMs }: KnownStatus): {
   level: Level;
   title: string;
 } {
@@ -86,13 +97,17 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
     level,
     title: [...words, overview?.cdn, 'Traffic Monitor'].filter(Boolean).join(' · '),
   });
+  if (atMs != null) return status('past', [`Past: ${dayAndTime(atMs)} UTC`]);
   if (silence !== null || overview === null) return status('unknown', [silence ?? '']);
   if (overview.snapshot === null) return status('unknown', ['no configuration']);
   if (hasNoResults(overview)) return status('unknown', ['no new polls']);
-  if (overview.closedBecause !== null)
-    return overview.failedPolls ? status('bad', ['all polls fail']) : status('unknown', ['not ready']);
-  const { caches, disputed, protection, quorumProblem, usingDummyTO, trafficOpsError } = overview;
-  const { unconfirmed = 0 } = overview;
+  const refusal = refusalIn(overview);
+  if (refusal?.code === 'not-ready')
+    return status('bad', [
+      isTotalOutage(overview) ? 'total outage' : overview.failedPolls ? 'all polls fail' : 'not ready',
+    ]);
+  const { caches, disputed, protection, usingDummyTO, trafficOpsError } = overview;
+  const { unconfirmed } = cacheCountsIn(overview);
   const deadGroups = groups?.groups.filter((group) => !group.site && healthOf(group) === 'dead') ?? [];
   const lostSites = lostSitesOf(groups).length;
   const lostPeers = lostPeersOf(groups);
@@ -100,7 +115,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
   const full = fullest !== undefined && `${fullest.name} at ${usePercent(fullest.use)}`;
   const isFull = (fullest?.use ?? 0) >= FULL;
   const bad = [
-    quorumProblem !== null && 'no verdicts',
+    refusal !== null && 'no verdicts',
     overview.uplinkProblem != null && 'cut off',
     caches.down > 0 && `${count(caches.down)} down`,
     caches.all > 0 && caches.available === 0 && 'none available',
@@ -134,6 +149,7 @@ const icons = {
   warn: ['#b07500', 'M8 3v6M8 12.5v.1'],
   bad: ['#c0212b', 'M4 4l8 8M12 4l-8 8'],
   unknown: ['#566171', 'M3 8h10'],
+  past: ['#5b3cc4', 'M8 3v5H4'],
 };
 
 /** The icon of the browser's tab, as a URL. */

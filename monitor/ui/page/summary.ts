@@ -8,9 +8,11 @@ import { bitRate, count, duration, plural } from './format.ts';
 import { healthOf, lossOf, lostPeersOf, peersOf, stateOf } from './groups.ts';
 import { setMonitorClock } from './monitor-api.ts';
 import type { NameSet } from './names.ts';
+import { failedPollsText, refusalIn, refusalText } from './overview.ts';
 import { linkToFullest } from './page-state.ts';
 import { withPeriod } from './reasons.ts';
 import { routersTile } from './routers.ts';
+import type { ServiceCounts } from './services-view.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
 import { snapshotNotice, snapshotTile } from './snapshot-texts.ts';
 import { hasNoResults } from './status.ts';
@@ -19,7 +21,7 @@ import type { MonitorGroups, Overview } from './types.ts';
 export class Summary {
   #overview: Overview | null = null;
   #groups: MonitorGroups | null = null;
-  #services: { count: number; available: number; down: number } | null = null;
+  #services: ServiceCounts | null = null;
 
   show(overview: Overview, cachegroups: NameSet) {
     const { nowMs } = overview;
@@ -38,15 +40,16 @@ export class Summary {
     setText(byId('snapshot-age'), age);
     setText(byId('snapshot-state'), text);
     setAttribute(byId('tile-snapshot'), 'title', title);
-    setAttribute(byId('tile-snapshot'), 'data-level', level);
+    this.#setLevel('tile-snapshot', level);
     this.#drawRouters(overview);
     this.#drawCapacity(overview, cachegroups);
     this.#showNotices(overview);
     this.#drawServices();
     this.#drawAgreement();
+    this.#drawGroups();
   }
 
-  showServices(services: { count: number; available: number; down: number }) {
+  showServices(services: ServiceCounts) {
     this.#services = services;
     this.#drawServices();
   }
@@ -65,18 +68,19 @@ export class Summary {
   #setLevel(id: string, level: 'good' | 'unknown' | 'warn' | 'bad') {
     const overview = this.#overview;
     const isSure = overview !== null && hasVerdicts(overview);
-    const shown = overview?.snapshot === null ? 'bad' : level === 'good' && !isSure ? 'warn' : level;
+    const shown = overview?.snapshot === null ? 'bad' : level === 'good' && !isSure ? 'unknown' : level;
     setAttribute(byId(id), 'data-level', shown);
   }
 
   #drawRouters(overview: Overview) {
     const { level, state, text, sentence } = routersTile(overview);
-    setText(byId('routers-state'), state);
-    setText(byId('routers-text'), text);
+    const isRefusing = refusalIn(overview) !== null;
+    setText(byId('routers-state'), isRefusing ? 'refused' : state);
+    setText(byId('routers-text'), isRefusing ? 'they get 503 here' : text);
     setAttribute(byId('tile-routers'), 'title', sentence);
     setText(byId('about-routers'), sentence);
     byId('routers-runbook').hidden = level === 'good';
-    this.#setLevel('tile-routers', level);
+    this.#setLevel('tile-routers', isRefusing ? 'bad' : level);
   }
 
   #drawCapacity(overview: Overview, cachegroups: NameSet) {
@@ -109,16 +113,20 @@ export class Summary {
 
   #drawServices() {
     if (this.#services === null || this.#overview === null) return;
-    const { count: all, available, down } = this.#services;
+    const { count: all, available, unconfirmed, down, out } = this.#services;
     const isKnown = this.#overview.snapshot !== null;
     const isSure = hasVerdicts(this.#overview);
     setText(byId('services-available'), isKnown && !isSure ? '?' : count(isKnown ? available : null));
     setText(byId('services-all'), count(isKnown ? all : null));
-    const without = all - available - down;
-    const rest = without > 0 ? ` · ${count(without)} without caches` : '';
-    const text = (down === 0 ? 'none down' : `${count(down)} down`) + rest;
+    const parts = [
+      down > 0 && `${count(down)} down`,
+      unconfirmed > 0 && `${count(unconfirmed)} unconfirmed`,
+      down + unconfirmed === 0 && 'none down',
+      out > 0 && `${count(out)} without caches`,
+    ];
+    const text = parts.filter(Boolean).join(' · ');
     setText(byId('services-down'), !isKnown ? NO_CONFIGURATION : isSure ? text : NO_VERDICTS);
-    this.#setLevel('tile-services', down === 0 ? 'good' : 'bad');
+    this.#setLevel('tile-services', down > 0 ? 'bad' : unconfirmed > 0 ? 'warn' : 'good');
   }
 
   /** Shows the number of disputed caches and of lost peers. */
@@ -159,9 +167,13 @@ export class Summary {
     const problems = siteProblems(groups?.site, this.#overview?.nowMs ?? Date.now());
     byId('notice-sites').hidden = problems.length === 0;
     setText(byId('site-problems'), problems.map(({ text }) => text).join(' '));
-    const isDistributed = groups !== null && groups.mode === 'distributed';
-    document.body.classList.toggle('distributed', isDistributed);
-    if (!isDistributed) return;
+    document.body.classList.toggle('distributed', groups?.mode === 'distributed');
+    this.#drawGroups();
+  }
+
+  #drawGroups() {
+    const groups = this.#groups;
+    if (groups?.mode !== 'distributed') return;
     const healths = groups.groups.map(healthOf);
     const live = healths.filter((health) => health !== 'dead').length;
     const partly = healths.filter((health) => health === 'partly').length;
@@ -179,34 +191,27 @@ export class Summary {
     // A computed assignment has revision 0.
     const fine = groups.revision ? `revision ${groups.revision}` : 'none lost';
     setText(byId('groups-text'), troubles.join(' · ') || fine);
-    setAttribute(
-      byId('tile-groups'),
-      'data-level',
-      live < healths.length ? 'bad' : partly > 0 ? 'warn' : 'good',
-    );
+    this.#setLevel('tile-groups', live < healths.length ? 'bad' : partly > 0 ? 'warn' : 'good');
   }
 
   #showNotices(overview: Overview) {
-    const { snapshot, closedBecause, quorumProblem, usingDummyTO, isTrafficOpsReachable, trafficOpsError } =
-      overview;
-    const notServingReason = closedBecause ?? quorumProblem;
+    const { snapshot, usingDummyTO, isTrafficOpsReachable, trafficOpsError } = overview;
+    const refusal = refusalIn(overview);
+    document.body.toggleAttribute('data-refusing', refusal !== null);
     byId('notice-unconfigured').hidden = snapshot !== null;
     setText(
       byId('notice-unconfigured'),
-      `This monitor has no configuration, so it polls nothing and routers get no answer from it: ${withPeriod(trafficOpsError ?? closedBecause ?? '')}`,
+      `This monitor has no configuration, so it polls nothing and routers get no answer from it: ${withPeriod(trafficOpsError ?? refusal?.reason ?? '')}`,
     );
-    byId('notice-starting').hidden = snapshot === null || notServingReason === null;
-    setText(
-      byId('notice-starting'),
-      `Routers get no answer from this monitor: ${withPeriod(notServingReason ?? '')}`,
-    );
-    byId('notice-uplink').hidden = overview.uplinkProblem == null || notServingReason !== null;
+    byId('notice-starting').hidden = snapshot === null || refusal === null;
+    setText(byId('notice-starting'), refusalText(overview));
+    byId('notice-uplink').hidden = overview.uplinkProblem == null || refusal !== null;
     setText(
       byId('notice-uplink'),
       `Routers get old states of some caches: ${withPeriod(overview.uplinkProblem ?? '')}`,
     );
     byId('notice-polls').hidden = overview.failedPolls == null;
-    setText(byId('failed-polls'), overview.failedPolls ?? '');
+    setText(byId('notice-polls'), failedPollsText(overview));
     byId('notice-stalled').hidden = !hasNoResults(overview);
     // Traffic Ops may be reachable and still reject the monitor, for example for a wrong password.
     const reason = snapshot === null ? '' : (trafficOpsError ?? '');

@@ -1,4 +1,4 @@
-/** The time filter of the Events view. */
+/** Times in the URL: the filter of the Events view, and the past moment. */
 
 import { dayAndTime, duration, plural } from './format.ts';
 import type { PageState, Period } from './types.ts';
@@ -28,6 +28,16 @@ export const minuteText = (ms: number) => new Date(ms).toISOString().slice(0, 16
 export function parseMinute(text: string) {
   const ms = Date.parse(`${text}:00Z`);
   return ms >= 0 && minuteText(ms) === text ? ms : null;
+}
+
+/** Formats a past moment as the URL and the time picker have it: `2026-12-29T10:20:30`, in UTC. */
+export const momentText = (ms: number) => new Date(ms).toISOString().slice(0, 19);
+
+/** Like `parseMinute`, but the text may have seconds, and a `Z` as `status` prints it. */
+export function parseMoment(text: string) {
+  const [, minute = '', seconds = '0'] = /^(.{16})(?::([0-5]\d))?Z?$/.exec(text) ?? [];
+  const ms = parseMinute(minute);
+  return ms === null ? null : ms + 1000 * Number(seconds);
 }
 
 /** A quick range starts at a whole minute, so that its query stays the same between requests. */

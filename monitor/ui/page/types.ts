@@ -4,6 +4,7 @@ import type { CacheRow } from '../../api/cache-routes.ts';
 
 export type * from '../../api/cache-routes.ts';
 export type * from '../../api/map-routes.ts';
+export type * from '../../api/moment-route.ts';
 export type * from '../../api/operations-routes.ts';
 export type * from '../../api/shared-schemas.ts';
 export type * from '../../api/statistics-routes.ts';
@@ -11,9 +12,9 @@ export type * from '../../api/web-ui-routes.ts';
 
 /**
  * `available` and `down` are as routers see them, `waiting` is not polled yet, and `out` is out of service by
- * status.
+ * status. `unconfirmed` was last known to be available. A cache that was last known to be down stays `down`.
  */
-export type Condition = 'available' | 'down' | 'waiting' | 'out';
+export type Condition = 'available' | 'unconfirmed' | 'down' | 'waiting' | 'out';
 
 /**
  * Filters for caches. `disputed`: monitors or groups disagree about it. `path-lost`: only
@@ -29,6 +30,8 @@ export interface Cache extends Omit<CacheRow, 'cachegroup'> {
   isDisputed: boolean;
   /** The time at which the page last saw its condition change, or 0 if it has not. */
   changedMs: number;
+  /** Set at a past moment. `waiting` then means that the history cannot tell. */
+  past?: { readonly isCachegroupNearlyFull: boolean };
 }
 
 export type SortKey =
@@ -89,6 +92,8 @@ export interface CacheFilter {
 /** The content of the URL's fragment, so that a link can show the same to a colleague. */
 export interface PageState extends CacheFilter {
   view: ViewName;
+  /** The past moment that is shown, as `2026-12-29T10:20:30` in UTC, or empty for the present. */
+  at: string;
   /** The search text for delivery services. */
   service: string;
   serviceSort: ServiceSortKey;
