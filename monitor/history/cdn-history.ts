@@ -19,7 +19,7 @@ import {
   PERIOD_KINDS,
   type PeriodKind,
 } from './cachegroup-periods.ts';
-import { isDispute, isOutage, noLongerKept, type Reason, reasonOf } from './change.ts';
+import { isDispute, isOutage, type NewChange, noLongerKept, type Reason, reasonOf } from './change.ts';
 import { ChangeLog, type LogData } from './change-log.ts';
 import { findChanges, NO_FILTER } from './incidents.ts';
 import { InheritedStates, type KnownState } from './inherited-states.ts';
@@ -71,6 +71,8 @@ export class CdnHistory {
   readonly hours = new CacheHours();
   readonly watched = new WatchedTime();
   readonly periods = { full: new CachegroupPeriods(FULL_PAUSE_MS), unconfirmed: new CachegroupPeriods(0) };
+  /** The start of a time without verdicts, in the seconds before the log has it. */
+  unloggedRefusal: NewChange | null = null;
   readonly #inherited = new InheritedStates();
   /** The last state of each cache that is not simply up. */
   readonly #notUp = new Map<CacheName, ChangeKind>();

@@ -2,12 +2,15 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '../../../common/log.ts';
 import type { Program } from '../../../common/program-info.ts';
 import { standardUrl, withoutCredentials } from '../../../common/url-credentials.ts';
-import { FLAGS, STATES, wordFor } from './cache-rows.ts';
+import { AT_EXAMPLES, type AtTime, parseAtTime } from './at-time.ts';
+import { FLAGS, RECORDED_FLAGS, STATES, wordFor } from './cache-rows.ts';
 import { CommandError, EXIT } from './exit-codes.ts';
 
 export interface StatusOptions {
   /** Null asks for the whole CDN. */
   readonly cache: string | null;
+  /** Null asks for the present. */
+  readonly at: AtTime | null;
   /** Null means the monitor on this machine. */
   readonly url: URL | null;
   readonly opsCfg: string | null;
@@ -31,6 +34,8 @@ export const STATUS: Program = {
 Asks a running monitor what is down, since when and why. With CACHE, shows that cache and how close it is to each
 of its thresholds.
 
+  --at TIME            what routers got then, e.g. ${AT_EXAMPLES};
+                       in UTC unless it has an offset
   --url URL            the monitor, e.g. http://tm-1.example.net; default: the one on this machine or in this pod
   --opsCfg FILE        find the port of the local monitor in this traffic_ops.cfg
   --ca FILE            trust only these certificate authorities (PEM) for HTTPS
@@ -44,7 +49,8 @@ of its thresholds.
   --version            show the version
 
 Exit status: 0 no cache shown is down, 1 one is down (out of service does not count), 2 wrong arguments or an
-unknown name, 3 no usable answer from the monitor, 4 the monitor is not ready. See docs/operations/status-command.md.`,
+unknown name, 3 no usable answer from the monitor, or no record of that time, 4 the monitor refuses routers, or did
+then. See docs/operations/status-command.md.`,
 };
 
 const usageError = (problem: string): CommandError => new CommandError(EXIT.usage, `${problem}; see --help`);
@@ -53,6 +59,8 @@ const usageError = (problem: string): CommandError => new CommandError(EXIT.usag
 export function parseStatusArguments(args: readonly string[]): StatusOptions {
   const { values, positionals } = split(args);
   const [cache = null, extra] = positionals;
+  if (values.at !== undefined && cache !== null && /^(?:[A-Z]{1,3}[SD]?T|MSK)$/.test(cache))
+    throw usageError(`--at takes no time zone such as "${cache}": give an offset, as in 03:00+02:00`);
   if (extra !== undefined || cache === '') throw usageError('name one cache, or none for the whole CDN');
   const states = listOf(values.state).map((word) => stateNamed(word.toLowerCase()));
   if (values.all && states.length > 0) throw usageError('use either --all or --state');
@@ -69,6 +77,7 @@ export function parseStatusArguments(args: readonly string[]): StatusOptions {
     );
   return {
     cache,
+    at: values.at === undefined ? null : atTimeOf(values.at, states),
     url: values.url === undefined ? null : urlOf(values.url),
     opsCfg: values.opsCfg ?? null,
     caFile: values.ca ?? null,
@@ -87,6 +96,27 @@ function stateNamed(word: string): string {
   throw usageError(`--state is "${word}": must be one of ${[...STATES.map(wordFor), ...FLAGS].join(', ')}`);
 }
 
+function atTimeOf(value: string, states: readonly string[]): AtTime {
+  const unrecorded = FLAGS.find((flag) => states.includes(flag) && !RECORDED_FLAGS.includes(flag));
+  if (unrecorded !== undefined)
+    throw usageError(
+      `--state ${unrecorded} does not work with --at: of the flags, the history has only ${RECORDED_FLAGS.join(', ')}`,
+    );
+  const at = parseAtTime(value);
+  if (at !== null) return at;
+  throw usageError(
+    `--at is "${value}": must be a time such as ${AT_EXAMPLES}, in UTC unless it has an offset`,
+  );
+}
+
+/** Joins the words of a time without quotes, and one such as `-2h`, which looks like an option. */
+function withWholeTime(args: readonly string[]): readonly string[] {
+  const at = args.indexOf('--at');
+  const count = [4, 3, 2, 1].find((length) => parseAtTime(args.slice(at + 1, at + 1 + length).join(' ')));
+  if (at === -1 || count === undefined) return args;
+  return args.toSpliced(at, count + 1, `--at=${args.slice(at + 1, at + 1 + count).join(' ')}`);
+}
+
 function split(args: readonly string[]) {
   const [text, list, flag] = [
     { type: 'string' },
@@ -96,9 +126,10 @@ function split(args: readonly string[]) {
   try {
     return parseArgs({
       // The monitor itself takes this option with one dash too.
-      args: args.map((arg) => arg.replace(/^-opsCfg\b/, '--opsCfg')),
+      args: withWholeTime(args).map((arg) => arg.replace(/^-opsCfg\b/, '--opsCfg')),
       allowPositionals: true,
       options: {
+        at: text,
         url: text,
         opsCfg: text,
         ca: text,

@@ -74,7 +74,10 @@ export async function readCacheReport(client: StatusClient, given: string): Prom
   const problem = pollerError || (isPolledElsewhere && polledBy === undefined && OLDER_MONITOR);
   if (problem) notes.push(withAdvice(problem, monitor.name, detail, groups));
   const measuredBy = isPolledHere ? monitor.name : pollerError ? null : (polledBy?.monitor ?? null);
-  const cache = readCaches(table, detail.familyFailures).find((one) => one.name === row.name) ?? row;
+  const cache =
+    readCaches(table, { isRefusing: monitor.notReady !== null, failures: detail.familyFailures }).find(
+      (one) => one.name === row.name,
+    ) ?? row;
   return {
     monitor,
     cache: { ...cache, fqdn, profile, hasIpv4, hasIpv6 },

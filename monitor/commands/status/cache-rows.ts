@@ -24,6 +24,9 @@ export const FLAGS = [
   'unconfirmed',
 ] as const;
 
+/** The flags that the history has. */
+export const RECORDED_FLAGS: readonly Flag[] = ['kept', 'path-lost', 'unconfirmed'];
+
 export type State = (typeof STATES)[number];
 export type Flag = (typeof FLAGS)[number];
 
@@ -43,20 +46,28 @@ export interface CacheStatus {
   readonly cause: string;
 }
 
-/**
- * Returns the caches of the table, in its order.
- *
- * @param failures those of a single cache that the caller wants. Its row has them only if this monitor polls it.
- */
+/** Such a cache is available only by its last known state, so it does not count as up. */
+export const isUnconfirmed = ({ state, flags }: CacheStatus): boolean =>
+  state === 'available' && flags.includes('unconfirmed');
+
+interface Reading {
+  /** True if the monitor refuses routers. Releases before 0.5.0 do not mark the rows then. */
+  readonly isRefusing?: boolean;
+  /** Those of a single cache that the caller wants. Its row has them only if this monitor polls it. */
+  readonly failures?: CacheDetail['familyFailures'] | undefined;
+}
+
+/** Returns the caches of the table, in its order. */
 export function readCaches(
   document: CacheTableDocument,
-  failures?: CacheDetail['familyFailures'],
+  { isRefusing = false, failures }: Reading = {},
 ): readonly CacheStatus[] {
   const disputed = new Set(document.disputed);
   return readRows(document, explainText).map((listed) => {
     const failure = failures && listed.downFamily ? failures[listed.downFamily] : listed.familyFailure;
     const row = {
       ...listed,
+      isUnconfirmed: listed.isUnconfirmed || (isRefusing && listed.state === 'available'),
       familyFailure: failure && { shortError: shortError(failure.error), ...failure },
     };
     const { name, type, status } = row;
@@ -102,11 +113,18 @@ function stateOf({ state, status }: CacheRow): State {
   return state === 'available' || /^(REPORTED|ONLINE)$/i.test(status) ? state : 'out';
 }
 
-/** For a cache that is only down over one family, this is the start of that, and not of its availability. */
-function sinceOf({ sinceMs, isLonger, downFamily, familyFailure, keptBy }: CacheRow): Since | null {
+/** For an available cache with a flag, this is the start of that, and not of its availability. */
+function sinceOf({
+  sinceMs,
+  isLonger,
+  downFamily,
+  familyFailure,
+  keptBy,
+  troubleSince,
+}: CacheRow): Since | null {
   if (downFamily && !keptBy)
     return familyFailure ? { timeMs: familyFailure.timeMs, isLonger: familyFailure.isLonger } : null;
-  return sinceMs === null ? null : { timeMs: sinceMs, isLonger };
+  return troubleSince ?? (sinceMs === null ? null : { timeMs: sinceMs, isLonger });
 }
 
 const FAMILY_NAMES = { ipv4: 'IPv4', ipv6: 'IPv6' } as const;

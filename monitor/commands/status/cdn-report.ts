@@ -7,6 +7,7 @@ import {
   type CacheStatus,
   FLAGS,
   type Flag,
+  isUnconfirmed,
   readCaches,
   readFullCachegroups,
   STATES,
@@ -33,8 +34,8 @@ export interface MonitorStatus {
 
 export interface CdnReport {
   readonly monitor: MonitorStatus;
-  /** Counts the selected cachegroups, including the caches that are not listed. */
-  readonly counts: Readonly<Record<'all' | State | Flag, number>>;
+  /** Counts the selected cachegroups, including the caches that are not listed. `up` lacks the unconfirmed ones. */
+  readonly counts: Readonly<Record<'all' | 'up' | State | Flag, number>>;
   readonly caches: readonly CacheStatus[];
   /** The selected cachegroups that are at least nearly full, the fullest first. */
   readonly fullCachegroups: readonly CachegroupUse[];
@@ -47,7 +48,8 @@ export async function readMonitor(
   const overview = await client.read<Overview>('api/overview', 'closedBecause');
   const groups = await client.read<MonitorGroups>('api/monitor-groups?brief', 'groups');
   const { monitor: name, cdn, nowMs, closedBecause, quorumProblem, trafficOpsError, snapshot } = overview;
-  const notReady = closedBecause ?? quorumProblem ?? null;
+  // Releases before 0.5.0 have no `refusal`.
+  const notReady = overview.refusal?.reason ?? closedBecause ?? quorumProblem ?? null;
   const silent = groups.groups.filter(({ reachable }) => !reachable).map((group) => group.name);
   const warnings = [
     ...(trafficOpsError
@@ -57,7 +59,7 @@ export async function readMonitor(
       : []),
     ...(overview.failedPolls
       ? [
-          `all polls of ${name} fail: ${overview.failedPolls}; either these caches are all down, or it cannot reach them`,
+          `all polls of ${name} fail: ${overview.failedPolls}; ${overview.othersFailing?.length ? `no cache works for ${overview.othersFailing.join(', ')} either` : 'either these caches are all down, or it cannot reach them'}`,
         ]
       : []),
     ...(overview.uplinkProblem && notReady === null ? [overview.uplinkProblem] : []),
@@ -90,33 +92,43 @@ export async function readCdnReport(
   const { monitor } = await readMonitor(client);
   // A filter gets a current table. The shared one may be seconds older than the monitor's readiness.
   const table = await client.read<CacheTableDocument>('api/caches?state=available,down,unknown', 'rows');
-  const all = readCaches(table);
-  const counted =
-    all.length === 0 && monitor.notReady !== null ? all : inCachegroups(all, cachegroups, monitor);
-  const labelsOf = ({ state, flags }: CacheStatus): readonly string[] => [state, ...flags];
-  const counts = Object.fromEntries(
-    [...STATES, ...FLAGS].map((label) => [
-      label,
-      counted.filter((cache) => labelsOf(cache).includes(label)).length,
-    ]),
-  ) as Record<State | Flag, number>;
-  const listed = counted.filter((cache) =>
-    labelsOf(cache).some((label) => (states.length === 0 ? label !== 'available' : states.includes(label))),
-  );
-  const sorted = listed.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state));
-  const selected = new Set(counted.map(({ cachegroup }) => cachegroup));
+  const isRefusing = monitor.notReady !== null;
+  const all = readCaches(table, { isRefusing });
+  const chosen = all.length === 0 && isRefusing ? all : inCachegroups(all, cachegroups, monitor.cdn);
+  const selected = new Set(chosen.map(({ cachegroup }) => cachegroup));
   return {
     monitor,
-    counts: { all: counted.length, ...counts },
-    caches: sorted,
+    ...listCaches(chosen, states),
     fullCachegroups: readFullCachegroups(table).filter(({ name }) => selected.has(name)),
   };
 }
 
-function inCachegroups(
+/** Counts the caches, and lists those with one of the states or flags, failures first. */
+export function listCaches(
+  all: readonly CacheStatus[],
+  states: readonly string[],
+): Pick<CdnReport, 'counts' | 'caches'> {
+  const labelsOf = ({ state, flags }: CacheStatus): readonly string[] => [state, ...flags];
+  const counts = Object.fromEntries(
+    [...STATES, ...FLAGS].map((label) => [
+      label,
+      all.filter((cache) => labelsOf(cache).includes(label)).length,
+    ]),
+  ) as Record<State | Flag, number>;
+  const listed = all.filter((cache) =>
+    labelsOf(cache).some((label) => (states.length === 0 ? label !== 'available' : states.includes(label))),
+  );
+  return {
+    counts: { all: all.length, up: counts.available - all.filter(isUnconfirmed).length, ...counts },
+    caches: listed.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state)),
+  };
+}
+
+/** @throws {CommandError} if a cachegroup does not exist */
+export function inCachegroups(
   caches: readonly CacheStatus[],
   names: readonly string[],
-  { cdn }: MonitorStatus,
+  cdn: string,
 ): readonly CacheStatus[] {
   if (names.length === 0) return caches;
   const known = [...new Set(caches.map(({ cachegroup }) => cachegroup))];

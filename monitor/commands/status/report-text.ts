@@ -2,12 +2,14 @@
 
 import type { Availability } from '../../api/cache-routes.ts';
 import { FULL } from '../../ui/page/capacity.ts';
-import { percent, shareText } from '../../ui/page/format.ts';
+import { listOf, percent, shareText } from '../../ui/page/format.ts';
 import { routersTile } from '../../ui/page/routers.ts';
 import type { Limit } from '../../ui/page/types.ts';
+import type { StatusOptions } from './arguments.ts';
 import type { CacheReport } from './cache-report.ts';
-import { type CacheStatus, FLAGS, wordFor } from './cache-rows.ts';
+import { type CacheStatus, FLAGS, isUnconfirmed } from './cache-rows.ts';
 import type { CdnReport, MonitorStatus } from './cdn-report.ts';
+import type { PastReport } from './past-report.ts';
 import { age, amount, table, utc } from './terminal.ts';
 
 const NONE = '-';
@@ -18,37 +20,82 @@ export function cdnLines(
   { monitor, counts, caches, fullCachegroups }: CdnReport,
   cachegroups: readonly string[],
 ): readonly string[] {
-  const scope = cachegroups.length === 0 ? '' : ` in ${cachegroups.join(', ')}`;
-  const others = [
-    `${amount(counts.down)} down`,
-    ...(counts.out > 0 ? [`${amount(counts.out)} out of service`] : []),
-    ...(counts.unknown > 0 ? [`${amount(counts.unknown)} waiting`] : []),
-  ];
-  const flags = FLAGS.filter((flag) => counts[flag] > 0).map((flag) => `${amount(counts[flag])} ${flag}`);
-  const totals = `${amount(counts.available)} of ${amount(counts.all)} caches${scope} available, ${others.join(', ')}`;
-  const summary = `CDN ${monitor.cdn}, seen by ${monitor.name}: ${totals}${flags.length === 0 ? '' : ` (${flags.join(', ')})`}`;
-  const rows = caches.map((cache) => [
-    cache.name,
-    cache.cachegroup,
-    stateText(cache),
-    cache.since === null ? NONE : utc(cache.since.timeMs),
-    cache.since === null ? NONE : age(cache.since, monitor.nowMs),
-    cache.cause,
-  ]);
+  const { name, cdn, nowMs, notReady, routers } = monitor;
   return [
     ...notices(monitor),
-    // "0 down" would be good news from a monitor that knows nothing.
-    ...(counts.all === 0 && monitor.notReady !== null ? [] : [summary]),
-    ...fullCachegroups.map(
-      ({ name, use }) =>
-        `Cachegroup ${name} is ${use >= FULL ? '' : 'nearly '}full: ${percent(use)} of its capacity.`,
-    ),
-    ...(monitor.routers === null
+    ...(counts.all === 0 && notReady !== null
       ? []
-      : [routersTile({ monitor: monitor.name, routers: monitor.routers }).sentence]),
-    ...section(null, ['CACHE', 'CACHEGROUP', 'STATE', 'SINCE', 'FOR', 'REASON'], rows),
+      : [`CDN ${cdn}, seen by ${name}: ${totalsText(counts, cachegroups, 'waiting')}`]),
+    ...fullCachegroups.map(
+      ({ name, use }) => `Cachegroup ${name} is ${fullText(use)}: ${percent(use)} of its capacity.`,
+    ),
+    // Requests that get 503 are no good news.
+    ...(routers === null || notReady !== null ? [] : [routersTile({ monitor: name, routers }).sentence]),
+    ...cacheTable(caches, nowMs, 'waiting'),
   ];
 }
+
+/** Returns the same for a past moment. The first and the last line say so, because a long table hides one of them. */
+export function pastLines(
+  report: PastReport,
+  { cache, cachegroups }: Pick<StatusOptions, 'cache' | 'cachegroups'>,
+): readonly string[] {
+  const { monitor, atMs, refusal, notes, counts, caches, lostGroups, servicesDown } = report;
+  const ago = age({ timeMs: atMs, isLonger: false }, monitor.nowMs);
+  const title = `PAST: ${utc(atMs)} (${ago} ago), from the history of ${monitor.name}`;
+  if (refusal !== null) return [title, ...notes];
+  const standIns = Map.groupBy(report.failovers, ({ home, standIn }) => `from ${home} to ${standIn}`);
+  return [
+    title,
+    ...(cache === null ? [`CDN ${monitor.cdn} then: ${totalsText(counts, cachegroups, 'unknown')}`] : []),
+    ...report.fullCachegroups.map(
+      ({ name, use, fromMs, toMs, peakMs }) =>
+        `Cachegroup ${name} was ${fullText(use)} between ${utc(fromMs)} and ${toMs === null ? 'now' : utc(toMs)}: up to ${percent(use)} of its capacity, at ${utc(peakMs)}.`,
+    ),
+    ...(lostGroups.length > 0 ? [`Lost monitor groups: ${listOf(lostGroups)}.`] : []),
+    ...[...standIns].map(
+      ([move, moved]) => `Failover ${move}: ${listOf(moved.map(({ cachegroup }) => cachegroup))}.`,
+    ),
+    ...(servicesDown.length > 0 ? [`Delivery services down: ${listOf(servicesDown)}.`] : []),
+    ...notes.map((note) => `Note: ${note}`),
+    ...cacheTable(caches, atMs, 'unknown'),
+    ...(caches.length === 0 ? [] : ['', `These are the states of ${utc(atMs)}, not the current ones.`]),
+  ];
+}
+
+/** A cache without a state waits for its first verdict, or the history does not have it. */
+type NoState = 'waiting' | 'unknown';
+
+function totalsText(counts: CdnReport['counts'], cachegroups: readonly string[], noState: NoState): string {
+  const { all, up, available, down, out, unknown } = counts;
+  const some = (count: number, word: string) => (count > 0 ? [`${amount(count)} ${word}`] : []);
+  const totals = [
+    `${amount(up)} of ${amount(all)} caches${cachegroups.length === 0 ? '' : ` in ${cachegroups.join(', ')}`} available`,
+    ...some(available - up, 'unconfirmed'),
+    // "0 down" would be good news that nobody can confirm.
+    ...(up + out === all ? ['0 down'] : some(down, 'down')),
+    ...some(out, 'out of service'),
+    ...some(unknown, noState),
+  ];
+  const flags = FLAGS.flatMap((flag) => (flag === 'unconfirmed' ? [] : some(counts[flag], flag)));
+  return `${totals.join(', ')}${flags.length === 0 ? '' : ` (${flags.join(', ')})`}`;
+}
+
+const fullText = (use: number): string => (use >= FULL ? 'full' : 'nearly full');
+
+const cacheTable = (caches: readonly CacheStatus[], atMs: number, noState: NoState): readonly string[] =>
+  section(
+    null,
+    ['CACHE', 'CACHEGROUP', 'STATE', 'SINCE', 'FOR', 'REASON'],
+    caches.map((cache) => [
+      cache.name,
+      cache.cachegroup,
+      stateText(cache, noState),
+      cache.since === null ? NONE : utc(cache.since.timeMs),
+      cache.since === null ? NONE : age(cache.since, atMs),
+      cache.cause,
+    ]),
+  );
 
 /** Returns the details of one cache. */
 export function cacheLines(report: CacheReport): readonly string[] {
@@ -149,8 +196,11 @@ const section = (
 ): readonly string[] =>
   rows.length === 0 ? [] : ['', ...(title === null ? [] : [`${title}:`]), ...table([head, ...rows])];
 
-const stateText = ({ state, flags }: CacheStatus): string =>
-  flags.length === 0 ? wordFor(state) : `${wordFor(state)} (${flags.join(', ')})`;
+function stateText(cache: CacheStatus, noState: NoState = 'waiting'): string {
+  const word = isUnconfirmed(cache) ? 'unconfirmed' : cache.state === 'unknown' ? noState : cache.state;
+  const flags = cache.flags.filter((flag) => flag !== word);
+  return flags.length === 0 ? word : `${word} (${flags.join(', ')})`;
+}
 
 const UNITS: Readonly<Record<Limit['kind'], string>> = { threshold: '', maxBandwidth: ' kbps', errors: ' %' };
 

@@ -38,17 +38,17 @@ const detail = {
 describe('status without a cache', () => {
   it('lists everything that is not simply available, failures first', async (t) => {
     const status = await statusAt(t, fakeMonitor(caches));
-    const stdout = `CDN my-cdn, seen by tm-1: 4 of 9 caches available, 3 down, 1 out of service, 1 waiting (1 held, 1 kept, 1 ipv6-down, 1 unconfirmed)
+    const stdout = `CDN my-cdn, seen by tm-1: 3 of 9 caches available, 1 unconfirmed, 3 down, 1 out of service, 1 waiting (1 held, 1 kept, 1 ipv6-down)
 
-CACHE   CACHEGROUP  STATE                    SINCE                 FOR    REASON
-dead    london      down                     2026-05-07T04:03:01Z  2m5s   connection refused
-held    london      down (held)              2026-05-07T04:03:01Z  2m5s   held until 04:06:00 UTC
-vetoed  london      down                     2026-05-07T04:03:01Z  2m5s   gone; reported by tm-2; disputed: available here
-new     london      waiting                  -                     -      not polled yet
-half    london      available (ipv6-down)    2026-05-07T04:04:36Z  30s    no route over IPv6; available over IPv4
-kept    london      available (kept)         2026-05-07T04:03:01Z  2m5s   kept available
-old     london      available (unconfirmed)  2026-05-07T04:03:01Z  2m5s   last known state: available
-admin   london      out                      2026-05-07T04:03:01Z  >2m5s  set to ADMIN_DOWN; it answers polls
+CACHE   CACHEGROUP  STATE                  SINCE                 FOR    REASON
+dead    london      down                   2026-05-07T04:03:01Z  2m5s   connection refused
+held    london      down (held)            2026-05-07T04:03:01Z  2m5s   held until 04:06:00 UTC
+vetoed  london      down                   2026-05-07T04:03:01Z  2m5s   gone; reported by tm-2; disputed: available here
+new     london      waiting                -                     -      not polled yet
+half    london      available (ipv6-down)  2026-05-07T04:04:36Z  30s    no route over IPv6; available over IPv4
+kept    london      available (kept)       2026-05-07T04:03:01Z  2m5s   kept available
+old     london      unconfirmed            2026-05-07T04:03:01Z  2m5s   last known state: available
+admin   london      out                    2026-05-07T04:03:01Z  >2m5s  set to ADMIN_DOWN; it answers polls
 `;
     assert.deepEqual(await status(), { exitCode: 1, stdout, stderr: '' });
   });
@@ -125,6 +125,40 @@ admin   london      out                      2026-05-07T04:03:01Z  >2m5s  set to
       JSON.parse((await (await statusAt(t, fakeMonitor([one])))('--json')).stdout).caches[0].cause;
     assert.equal(await causeOf({ ...row, cause: { summary: 'as served' } }), 'as served');
     assert.equal(await causeOf(row), 'maximum bandwidth exceeded: interface eth0:1');
+  });
+
+  for (const [release, overview] of [
+    ['0.4.0', { quorumProblem: 'cut off' }],
+    ['0.5.0', { refusal: { code: 'cut-off', reason: 'cut off' } }],
+  ] as const)
+    it(`counts no cache as up while a monitor of ${release} refuses routers`, async (t) => {
+      const routers = { ageMs: 0, monitor: 'tm-1', addresses: { count: 1, first: ['127.0.0.1'] } };
+      const routes = { '/api/overview': { ...overview, routers }, '/api/cache': detail };
+      const status = await statusAt(
+        t,
+        fakeMonitor([{ name: 'a' }, { name: 'b', isUnconfirmed: true }], routes),
+      );
+      const { exitCode, stdout } = await status();
+      assert.match(
+        `${exitCode} ${stdout}`,
+        /^4 NOT READY: .*: cut off\n.*: 0 of 2 caches available, 2 unconfirmed\n\n/,
+      );
+      assert.match(stdout, /^a +london +unconfirmed .*last known state: available$/m);
+      assert.match((await status('a')).stdout, /^State: +unconfirmed, seen by tm-1$/m);
+      const {
+        counts,
+        caches: [first],
+      } = JSON.parse((await status('--json')).stdout);
+      assert.deepEqual(
+        [counts.up, counts.available, first.state, first.flags],
+        [0, 2, 'available', ['unconfirmed']],
+      );
+    });
+
+  it('does not blame the monitor if the other groups reach no cache either', async (t) => {
+    const overview = { failedPolls: 'timeout (9 caches)', othersFailing: ['amer', 'apac'] };
+    const { stdout } = await (await statusAt(t, fakeMonitor(caches, { '/api/overview': overview })))();
+    assert.match(stdout, /^Warning: .*\(9 caches\); no cache works for amer, apac either$/m);
   });
 
   it('is not ready without a quorum', async (t) => {

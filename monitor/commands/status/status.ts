@@ -5,10 +5,11 @@ import { handleHelpAndVersion } from '../../../common/program-info.ts';
 import { parseStatusArguments, STATUS, type StatusOptions } from './arguments.ts';
 import { readCacheReport } from './cache-report.ts';
 import type { CacheStatus } from './cache-rows.ts';
-import { type MonitorStatus, readCdnReport } from './cdn-report.ts';
+import { readCdnReport } from './cdn-report.ts';
 import { CommandError, EXIT, type ExitCode } from './exit-codes.ts';
 import { findMonitor } from './monitor-address.ts';
-import { cacheLines, cdnLines } from './report-text.ts';
+import { readPastReport } from './past-report.ts';
+import { cacheLines, cdnLines, pastLines } from './report-text.ts';
 import { StatusClient } from './status-client.ts';
 import { printable } from './terminal.ts';
 
@@ -42,9 +43,9 @@ export async function askStatus(args: readonly string[]): Promise<Outcome> {
     const options = parseStatusArguments(args);
     timer = setTimeout(() => ended.abort(), options.timeoutMs);
     const client = new StatusClient(await findMonitor(options), ended.signal);
-    const { report, lines, caches } = await collect(client, options);
+    const { report, lines, caches, isRefusing } = await collect(client, options);
     const stdout = textOf(options.isJson ? JSON.stringify(report, null, 2).split('\n') : lines());
-    return { exitCode: exitCodeOf(report.monitor, caches), stdout, stderr: '' };
+    return { exitCode: exitCodeOf(isRefusing, caches), stdout, stderr: '' };
   } catch (error) {
     const { exitCode, message } =
       error instanceof CommandError
@@ -61,18 +62,25 @@ export async function askStatus(args: readonly string[]): Promise<Outcome> {
 }
 
 async function collect(client: StatusClient, options: StatusOptions) {
+  if (options.at !== null) {
+    const report = await readPastReport(client, options.at, options);
+    const isRefusing = report.refusal !== null;
+    return { report, isRefusing, caches: report.caches, lines: () => pastLines(report, options) };
+  }
   if (options.cache === null) {
     const report = await readCdnReport(client, options);
-    return { report, caches: report.caches, lines: () => cdnLines(report, options.cachegroups) };
+    const isRefusing = report.monitor.notReady !== null;
+    return { report, isRefusing, caches: report.caches, lines: () => cdnLines(report, options.cachegroups) };
   }
   const report = await readCacheReport(client, options.cache);
-  return { report, caches: [report.cache], lines: () => cacheLines(report) };
+  const isRefusing = report.monitor.notReady !== null;
+  return { report, isRefusing, caches: [report.cache], lines: () => cacheLines(report) };
 }
 
 /** All output passes through here. */
 const textOf = (lines: readonly string[]): string => `${lines.map(printable).join('\n')}\n`;
 
-function exitCodeOf({ notReady }: MonitorStatus, caches: readonly CacheStatus[]): ExitCode {
-  if (notReady !== null) return EXIT.notReady;
+function exitCodeOf(isRefusing: boolean, caches: readonly CacheStatus[]): ExitCode {
+  if (isRefusing) return EXIT.notReady;
   return caches.some(({ state }) => state === 'down') ? EXIT.down : EXIT.ok;
 }

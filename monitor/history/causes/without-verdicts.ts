@@ -28,6 +28,11 @@ export class TimeWithoutVerdicts {
     return this.#current !== null;
   }
 
+  /** The entry that still waits for the polls, if any. */
+  get unwritten(): Entry | null {
+    return this.#current?.entry ?? null;
+  }
+
   /** @param problem the reason why routers get no verdicts, or null if they do */
   record(problem: string | null, nowMs: number, monotonicNowMs: number): void {
     this.#expectedMs ??= monotonicNowMs + NORMAL_START_MS;

@@ -37,12 +37,7 @@ const WITHOUT_CHANGE = { up: AVAILABLE, down: 'the history no longer has the rea
 
 export function* momentOf(history: CdnHistory, caches: Caches, atMs: number, nowMs: number): Work<Moment> {
   const { log, watched, hours, periods, trends } = history;
-  const refused = periodsWithoutVerdicts(history, nowMs).find(
-    ({ fromMs, toMs }) => fromMs <= atMs && atMs <= nowMs && (toMs === null || atMs < toMs),
-  );
-  const refusal = refused
-    ? { monitor: refused.monitor, reason: refused.reason, fromMs: refused.fromMs, toMs: refused.toMs }
-    : null;
+  const refusal = atMs <= nowMs ? refusalAt(history, atMs, nowMs) : null;
   const hour = atMs <= nowMs && !refusal && watched.includes(atMs) ? hours.hourAt(atMs, nowMs) : undefined;
   const historyFromMs = watched.periods[0]?.[0] ?? null;
   const head = { atMs, nowMs, historyFromMs, refusal };
@@ -87,6 +82,18 @@ export function* momentOf(history: CdnHistory, caches: Caches, atMs: number, now
   };
 }
 
+function refusalAt(history: CdnHistory, atMs: number, nowMs: number): Moment['refusal'] {
+  const latest = history.unloggedRefusal;
+  if (latest !== null && latest.timeMs <= atMs)
+    return { monitor: latest.name, reason: latest.reason, fromMs: latest.timeMs, toMs: null };
+  const found = periodsWithoutVerdicts(history, nowMs).find(
+    ({ fromMs, toMs }) => fromMs <= atMs && (toMs === null || atMs < toMs),
+  );
+  return found
+    ? { monitor: found.monitor, reason: found.reason, fromMs: found.fromMs, toMs: found.toMs }
+    : null;
+}
+
 const CUT_NOTE =
   'The history has dropped entries to save memory, so failovers, lost groups, delivery services and full cachegroups may be missing or wrong.';
 
@@ -99,7 +106,7 @@ function noteOn(
     return `This time is in the future: the monitor's clock shows ${dateText(nowMs)}.`;
   if (refusal !== null) {
     const { monitor, fromMs, toMs, reason } = refusal;
-    return `Routers got no answer from ${monitor} from ${dateText(fromMs)} until ${toMs === null ? 'now' : dateText(toMs)}: ${reason.replace(/\.$/, '')}. They asked another monitor, or kept their last states.`;
+    return `Routers got no answer from ${monitor} from ${dateText(fromMs)} until ${toMs === null ? 'now' : dateText(toMs)}: ${reason.replace(/\.$/, '')}. They asked another monitor, whose history has its answer, or kept their last states.`;
   }
   if (historyFromMs === null) return 'This monitor has no history yet. Ask another one.';
   if (coverage === 'too-old') return `The history starts later, at ${dateText(historyFromMs)}.`;

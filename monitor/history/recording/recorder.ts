@@ -10,6 +10,7 @@ import type { CacheValues } from '../cache-columns.ts';
 import { dateText } from '../causes/texts.ts';
 import { TimeWithoutVerdicts } from '../causes/without-verdicts.ts';
 import type { CdnHistory } from '../cdn-history.ts';
+import type { NewChange } from '../change.ts';
 import { CDN_STEP_MS, cacheStepMs } from '../trends.ts';
 import { MAX_STEP_MS } from '../watched-time.ts';
 
@@ -62,13 +63,7 @@ export class HistoryRecorder {
       cdn: new Recount(source, roundMs),
     };
     this.#withoutVerdicts = new TimeWithoutVerdicts(
-      (entry) =>
-        source.cdnHistory.log.add({
-          ...entry,
-          subject: 'monitor',
-          name: source.monitorName(),
-          cachegroup: null,
-        }),
+      (entry) => source.cdnHistory.log.add(this.#ownChange(entry)),
       source.failedPolls,
     );
   }
@@ -89,6 +84,8 @@ export class HistoryRecorder {
       for (const recount of Object.values(this.#recounts)) recount.reset();
     } else this.#watch(nowMs, monotonicNowMs);
     this.#withoutVerdicts.record(refusalReason(), nowMs, monotonicNowMs);
+    const { unwritten } = this.#withoutVerdicts;
+    cdnHistory.unloggedRefusal = unwritten && this.#ownChange(unwritten);
     if (closed === null || !this.#withoutVerdicts.isOngoing || monotonicNowMs < this.#unknownDueMs) return;
     this.#unknownDueMs = monotonicNowMs + CDN_STEP_MS;
     cdnHistory.recordUptime(combined, () => null, nowMs);
@@ -143,6 +140,10 @@ export class HistoryRecorder {
     };
     cdnHistory.recordUptime({ sorted, get: (name) => combined.get(name) }, knownValues, nowMs);
     cdnHistory.periods.unconfirmed.record(nowMs, unconfirmed);
+  }
+
+  #ownChange(entry: Pick<NewChange, 'timeMs' | 'kind' | 'reason'>): NewChange {
+    return { ...entry, subject: 'monitor', name: this.#source.monitorName(), cachegroup: null };
   }
 
   #whyDown(id: DeliveryServiceId): string {
