@@ -202,7 +202,7 @@ export class Roster {
     return this.observers.filter((one) => !this.isSilent(one));
   }
 
-  /** Returns true if a monitor's reports have stopped. Its polls no longer count, so deputies poll its caches. */
+  /** Returns true if a monitor's reports have stopped. Its polls no longer count, and it is no deputy or stand-in. */
   isSilent({ heardMs, group }: Observer): boolean {
     // A group that is not in the plan yet always seems silent, so its monitors' own news counts too.
     return heardMs < this.#since.monitorMs || (heardMs < this.#since.groupMs && this.isGroupSilent(group));
@@ -225,12 +225,12 @@ export class Roster {
     return failoverMs > 0 && Math.min(silentForMs, this.#present.nowMs - heardMs) >= failoverMs;
   }
 
-  /** Returns true if the last request to each member of a group has failed. */
+  /** Returns true if the last request to each member of a group has failed. It is then shown as unreachable. */
   isFailing(group: GroupName): boolean {
     return this.group(group).members.every(hasFailed);
   }
 
-  /** Returns true if a group responds to this monitor's requests, and is not late with a response. */
+  /** Returns true if a group responds to this monitor's requests, and is not late. Only then can this one relay it. */
   reaches(group: GroupName): boolean {
     return this.group(group).answeredMs > NEVER && !this.#needsRelay(group, this.#present.nowMs);
   }
@@ -242,13 +242,16 @@ export class Roster {
     return this.group(own).members.some(hasFailed) ? [...others, own] : others;
   }
 
-  /** True if no other group has responded lately. */
+  /** True if no other group has responded for two peer intervals. Only caches can then show that the network works. */
   get hearsNoGroup(): boolean {
     const { config, nowMs } = this.#present;
     return [...this.#groups.values()].every(({ answeredMs }) => nowMs - answeredMs > twoReportsMs(config));
   }
 
-  /** Returns true if a group has stopped sending requests. They may go to another member or group first. */
+  /**
+   * Returns true if a group has stopped sending requests. They may go to another member or group first. This tells a dead
+   * group from a cut-off of this monitor, and decides whether the group is told of failures.
+   */
   isDeaf(group: GroupName, pace: Pace): boolean {
     const { config, nowMs } = this.#present;
     const limitMs =
