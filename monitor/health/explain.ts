@@ -1,4 +1,5 @@
 /** Explains causes to people, and passes them between monitors. */
+import { withBitRates } from './bandwidth-text.ts';
 import { type Cause, type Findings, NO_CAUSE, type PollCause } from './cause.ts';
 import { type Explanation, problem, seenBy, setTo, withNote } from './explanation.ts';
 import { described, findingsOf } from './findings.ts';
@@ -49,7 +50,8 @@ function explainFailure({ reason, second }: PollCause & { kind: 'poll-failed' })
 
 function explainAnswer(cause: PollCause): Explanation {
   const full = cause.interfaces.filter(({ kind }) => kind === 'max-bandwidth');
-  if (cause.kind !== 'passed') return problem([findingText(cause), ...full.map(interfaceText)].join('; '));
+  if (cause.kind !== 'passed')
+    return problem([withBitRates(findingText(cause)), ...full.map(interfaceText)].join('; '));
   const [first, ...others] = cause.interfaces;
   if (first === undefined) return { summary: 'available' };
   const finding = `${INTERFACE_TEXTS[first.kind]}: interface ${first.name}`;

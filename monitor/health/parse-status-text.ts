@@ -1,6 +1,7 @@
 /** Reads status texts, which is all that Go monitors, earlier releases and their stored files deliver. */
 
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import { withBitRates } from './bandwidth-text.ts';
 import { type Cause, type Findings, HEALTHY, NO_CAUSE } from './cause.ts';
 import { type Explanation, lastKnown, seenBy, setTo, withNote } from './explanation.ts';
 import { described, measurementFor } from './findings.ts';
@@ -164,5 +165,5 @@ function explainReason(text: string): Explanation {
   }
   // The server passed, but an interface takes the cache down.
   if (BAD_INTERFACE.test(text)) return { summary: text.replace(BAD_INTERFACE, '$2: interface $1') };
-  return { summary: shortError(text.replace(MISSING_INTERFACES, '')) };
+  return { summary: withBitRates(shortError(text.replace(MISSING_INTERFACES, ''))) };
 }
