@@ -2,12 +2,13 @@ import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts'
 import type { MonitoringConfig } from '../common/snapshot/monitoring.ts';
 import type { Family } from '../common/snapshot/polling-protocols.ts';
 import { warningText } from '../common/snapshot/warning.ts';
-import { systemTimers } from '../common/time.ts';
+import { monotonicNow, systemTimers } from '../common/time.ts';
 import { shortHostname } from './config/settings.ts';
 import type { MonitorContext, MonitorParts, OwnReport } from './fleet/context.ts';
 import { DistributedMode } from './fleet/distributed-mode.ts';
 import type { ExtraPolls } from './fleet/extra-polls.ts';
 import { Links } from './fleet/links/links.ts';
+import { MonitorFacts } from './fleet/monitor-facts.ts';
 import type { Peering } from './fleet/peering/peering.ts';
 import { MissingAssignmentError, markFarTargets } from './fleet/plans/group-plan.ts';
 import type { Plan } from './fleet/plans/plan.ts';
@@ -68,6 +69,11 @@ export class Monitoring implements MonitorParts {
     () => this.self,
     () => this.causes.starts,
   );
+  readonly facts = new MonitorFacts({
+    self: () => this.self,
+    site: () => this.distributed?.known.config.sites.own ?? '',
+    links: () => this.links.all,
+  });
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
   readonly extraPolls: ExtraPolls;
@@ -137,6 +143,11 @@ export class Monitoring implements MonitorParts {
   notifyPeers(): void {
     if (this.gateClosedReason('local') === null) this.#context.notifyPeers();
   }
+
+  readonly onNews = (news: unknown): void => {
+    this.news.read(news);
+    this.facts.read(news, monotonicNow());
+  };
 
   /** The name of this monitor. */
   get self(): MonitorName {

@@ -4,6 +4,7 @@ import { monotonicNow } from '../common/time.ts';
 import { announcementOf, NEWS_ROUTE } from './api/paths.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import type { SitePem } from './fleet/links/certificate.ts';
+import { FACTS_TICK_MS } from './fleet/monitor-facts.ts';
 import type { GateScope } from './health/readiness-gate.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Recount } from './peers/recount.ts';
@@ -15,6 +16,7 @@ import { createApp, createDataApp, type DataOptions } from './serve/http/app.ts'
 import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
 import { RequestCounters } from './serve/http/request-counters.ts';
 import type { StaticPages } from './serve/http/static-pages.ts';
+import { ownFacts } from './serve/member-facts.ts';
 import { MdmSender } from './serve/metrics/mdm.ts';
 import { type CertificatesInUse, OwnCertificates } from './serve/metrics/own-certificates.ts';
 import { MetricsRegistry, monitorState } from './serve/metrics/registry.ts';
@@ -51,10 +53,11 @@ export class Serving {
   readonly #listeners: Listeners;
   readonly #certificates: CertificateWatch;
   readonly #history: HistoryService;
-  readonly #requestCounters = new RequestCounters((address) =>
-    this.#options.served.routers.asked(address, monotonicNow()),
+  readonly #requestCounters = new RequestCounters((address, userAgent) =>
+    this.#options.served.routers.asked(address, monotonicNow(), userAgent),
   );
   readonly #newsTimer = setInterval(() => this.sendNews(), NEWS_MS).unref();
+  readonly #factsTimer = setInterval(() => this.#sendFacts(), FACTS_TICK_MS).unref();
   #pages: StaticPages = new Map();
   #site: SiteListener | null = null;
 
@@ -138,6 +141,7 @@ export class Serving {
 
   async stop(): Promise<void> {
     clearInterval(this.#newsTimer);
+    clearInterval(this.#factsTimer);
     this.#options.events.close();
     this.#options.notifications.close();
     this.#options.siteNotifications.close();
@@ -149,6 +153,14 @@ export class Serving {
     ]);
     this.#statsd.stop();
     this.#mdm.stop();
+  }
+
+  #sendFacts(): void {
+    const { served, notifications, siteNotifications } = this.#options;
+    const [own, nowMs] = [ownFacts(served), monotonicNow()];
+    const [main, site] = [served.facts.tick('main', own, nowMs), served.facts.tick('site', own, nowMs)];
+    if (main !== null) notifications.sendNews(main);
+    if (site !== null) siteNotifications.sendNews(site);
   }
 
   #createListeners(metrics: MetricsRegistry): Listeners {

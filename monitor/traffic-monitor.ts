@@ -270,6 +270,7 @@ export class TrafficMonitor {
       cdnHistory: monitoring.history,
       routers: monitoring.news.routers,
       starts: monitoring.causes.starts,
+      facts: monitoring.facts,
       settings: () => this.#settings,
       snapshots: monitoring.snapshots,
       disk: this.#disk,

@@ -70,7 +70,7 @@ export function newPeering(context: MonitorContext, parts: Parts): Peering {
       // In distributed mode, reports have the start and the version.
       if (parts.distributed === null) parts.causes.starts.receiveEtag(peer, etag, timeMs);
     },
-    onNews: parts.news.read,
+    onNews: parts.onNews,
   });
 }
 

@@ -99,7 +99,7 @@ export const monitorRoutes: readonly RouteDescription[] = [
     id: 'streamVerdictNews',
     summary: 'An empty server-sent event whenever CrStates changes',
     description:
-      'Other monitors then poll early. Events are at least 250 ms apart. Every 5 s, a field `news` may pass on the last request of a router and clean stops of monitors.',
+      'Other monitors then poll early. Events are at least 250 ms apart. Every 5 s, a field `news` passes on the last request of a router, clean stops, or the version, snapshot and answer to routers of monitors.',
     body: text('text/event-stream'),
     unavailable: ['The stream has 1,000 clients already.'],
     isOnSitePort: true,

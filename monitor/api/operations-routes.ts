@@ -3,6 +3,7 @@ import { BUSY, flag, json, type RouteDescription, text } from './operation.ts';
 import {
   about,
   anything,
+  atMost,
   boolean,
   dateTime,
   either,
@@ -10,6 +11,7 @@ import {
   list,
   map,
   named,
+  natural,
   nullable,
   number,
   object,
@@ -17,8 +19,9 @@ import {
   string,
   type TypeOf,
   timeMs,
+  tuple,
 } from './shapes.ts';
-import { shortError, since } from './shared-schemas.ts';
+import { loss, shortError, since } from './shared-schemas.ts';
 
 const source = oneOf(['snapshot', 'file', 'configmap'], 'The origin of the assignment.');
 
@@ -26,6 +29,44 @@ const contact = {
   since: nullable(since, 'The time since which it answers, or does not. Null until it has been polled.'),
   error: nullable(string('Why its last response was unusable.')),
 };
+
+const refusal = nullable(
+  object({ code: oneOf(['not-ready', 'no-quorum', 'cut-off']), reason: string() }),
+  'Why it returns 503 to routers. Null if it answers them.',
+);
+
+/** With the longest reasons, this many rows still fit into a line of news. */
+export const MAX_FACTS_ROWS = 150;
+
+const factsRow = tuple(
+  [{ monitor: string() }],
+  [{ ageMs: natural() }, { version: string() }, { snapshot: nullable(string()) }, { refusal }],
+);
+
+/** A line in `/api/verdict-news`. The sender is the first monitor. Only the site port sends `site`. */
+export const factsNews = object({ monitors: atMost(MAX_FACTS_ROWS, list(factsRow)) }, { site: string() });
+
+const facts = named(
+  'MonitorFacts',
+  object({
+    version: string(),
+    snapshot: nullable(
+      object({
+        id: string('Its date in seconds since 1970, or a hash of the CDN file.'),
+        dateMs: nullable(timeMs('Its date'), 'In ms since 1970. Null for a CDN file.'),
+        lag: nullable(
+          oneOf(['behind', 'different']),
+          '`behind`: another monitor has a newer one. `different`: it is not the most common CDN file, or its date is wrong.',
+        ),
+      }),
+      'The snapshot that it serves. Null if it has none yet.',
+    ),
+    refusal,
+    heardMs: timeMs('The time at which it reported this'),
+    isCurrent: boolean('False if this is only its last known state.'),
+  }),
+  'What a monitor reports of itself. Go monitors and versions before 0.5.0 report nothing.',
+);
 
 const member = named(
   'GroupMember',
@@ -43,6 +84,9 @@ const member = named(
       isStopped: boolean('Present if it announced a clean stop before it became silent.'),
       isUnreadable: boolean('Present if it responds, but its response cannot be read.'),
       shortError,
+      loss,
+      cachegroup: string('Its own location, if the snapshot lists the monitor.'),
+      facts,
     },
   ),
 );
@@ -63,7 +107,13 @@ const group = named(
       ),
       ...contact,
     },
-    { site: boolean('Present and true if the group is another site. Its members are then its URLs.') },
+    {
+      site: boolean('Present and true if the group is another site. Its members are then its URLs.'),
+      monitors: list(
+        object({ name: string() }, { facts }),
+        'The monitors of another site, as it last listed them.',
+      ),
+    },
   ),
 );
 
@@ -188,6 +238,8 @@ export const operationsRoutes: readonly RouteDescription[] = [
   },
 ];
 
+export type FactsRow = TypeOf<typeof factsRow>;
+export type MemberFacts = TypeOf<typeof facts>;
 export type GroupMember = TypeOf<typeof member>;
 export type MonitorGroup = TypeOf<typeof group>;
 export type OtherSite = TypeOf<typeof otherSite>;

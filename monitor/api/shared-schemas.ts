@@ -73,6 +73,11 @@ export const stay = named(
   'A minimum of available caches that stays in force because it was missed repeatedly.',
 );
 
+export const loss = oneOf(
+  ['silent', 'not-ready', 'unreadable', 'unusable'],
+  'Why the verdicts of a monitor or group are missing. `silent`: no response. `not-ready`: status 503. `unusable`: another status, the wrong monitor, or one that has stopped polling.',
+);
+
 export const cause: Shape<Explanation> = named(
   'Cause',
   object(
@@ -85,6 +90,11 @@ export const cause: Shape<Explanation> = named(
       ),
       keptBecause: string('Why a minimum keeps the cache available.'),
       isLastState: boolean('True if `summary` ends in the last known state.'),
+      loss,
+      move: about(
+        object({ from: string(), to: string() }, { why: string('Absent in a failback.') }),
+        'The groups between which a failover or failback moves a cachegroup.',
+      ),
     },
   ),
   'A status text as fields, so that clients need not parse it.',

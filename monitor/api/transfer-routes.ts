@@ -134,6 +134,17 @@ const hour = object(
 
 const sample = object({ ...columns, states: column('8 bits: 0 no verdict, 1 down, 2 available.') });
 
+const cachegroupPeriod = named(
+  'CachegroupPeriodRow',
+  tuple([
+    { cachegroup: string() },
+    { fromMs: timeMs('The start') },
+    { toMs: timeMs('The end, or the last check') },
+    { peak: number() },
+    { peakMs: timeMs('The time of the peak') },
+  ]),
+);
+
 export const historyLine = object(
   {},
   {
@@ -149,6 +160,11 @@ export const historyLine = object(
     omitted: list(
       tuple([{ incident: string() }, { count: integer() }]),
       'How many changes an incident has lost.',
+    ),
+    full: list(cachegroupPeriod, 'When cachegroups were at least nearly full, with their highest use.'),
+    unconfirmed: list(
+      cachegroupPeriod,
+      'When cachegroups had unconfirmed caches, with their highest number.',
     ),
     points: list(pointRow),
     weekPoints: list(pointRow),

@@ -48,7 +48,7 @@ export interface MonitorParts {
   /** In distributed mode, its peers are the other members of this monitor's group. */
   readonly peering: Peering;
   readonly snapshots: OtherSnapshots;
-  readonly news: { readonly read: OnNews };
+  readonly onNews: OnNews;
 }
 
 /** The members of the report for the operator that do not come from the verdicts. */

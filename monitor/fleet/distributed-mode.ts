@@ -331,7 +331,7 @@ export class DistributedMode implements GroupNews {
       reports: this.reports,
       older: this.#older,
       onMember: (...result) => this.#parts.peering.reported(...result),
-      onNews: this.#parts.news.read,
+      onNews: this.#parts.onNews,
       onProgress: this.#options.onProgress,
       onAnswer: (name, caches, timeMs) => {
         if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();

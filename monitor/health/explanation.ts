@@ -2,6 +2,9 @@
 
 type Sighting = { readonly by: string; readonly problem: string | null };
 
+/** Why the verdicts of another monitor or group are missing. */
+export type Loss = 'silent' | 'not-ready' | 'unreadable' | 'unusable';
+
 /** Routes serve this object as `cause`. `monitor/api/shared-schemas.ts` describes its members. */
 export interface Explanation {
   readonly summary: string;
@@ -9,6 +12,10 @@ export interface Explanation {
   readonly sightings?: readonly Sighting[] | undefined;
   readonly keptBecause?: string | undefined;
   readonly isLastState?: boolean | undefined;
+  readonly loss?: Loss | undefined;
+  readonly move?:
+    | { readonly from: string; readonly to: string; readonly why?: string | undefined }
+    | undefined;
 }
 
 export const problem = (summary: string): Explanation => ({ summary, isProblem: true });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { explain } from '../health/explain.ts';
 import { UNMEASURED } from '../health/status-text.ts';
 import { DISTRIBUTED_PEERS, PEERS, type PeerKind, PeerStates } from './peer-states.ts';
 import { answered, answerOf, failed, opinion } from './testing/answers.ts';
@@ -50,7 +51,8 @@ describe('a peer', () => {
     for (const endMs of [1, 2]) peers.record(answered('tm-b', answerOf({}), endMs));
     assert.deepEqual(drainEvents(), ['tm-b: Peer is reachable']);
     peers.record(failed('tm-b', 3, 'connection refused'));
-    const [event] = events;
+    const { cause, ...event } = events[0] ?? assert.fail();
+    assert.deepEqual(explain(cause), { summary: 'connection refused', loss: 'silent' });
     assert.deepEqual(event, {
       timeMs: 3,
       description: 'connection refused',
@@ -88,13 +90,15 @@ describe('a peer', () => {
     const { peers } = watched();
     peers.record({
       ...failed('tm-b'),
-      outcome: { kind: 'error', reason: 'invalid JSON', isUnreadable: true },
+      outcome: { kind: 'error', reason: 'invalid JSON', loss: 'unreadable' },
     });
     peers.record(failed('tm-c'));
     assert.deepEqual(
-      peers.sorted.map(({ isUnreadable }) => isUnreadable),
-      [true, false],
+      peers.sorted.map(({ loss }) => loss),
+      ['unreadable', 'silent'],
     );
+    peers.record(answered('tm-b', answerOf({}), 1));
+    assert.equal(peers.get('tm-b')?.loss, undefined);
   });
 
   it('does not count when its last result is too old', () => {

@@ -2,7 +2,10 @@ import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import type { Mutable } from '../../common/mutable.ts';
 import type { Since } from '../api/shared-schemas.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
+import type { Loss } from '../health/explanation.ts';
+import { described } from '../health/findings.ts';
 import { isOverload, isUnmeasured } from '../health/overload.ts';
+import { shortError } from '../health/parse-status-text.ts';
 import { statusText } from '../health/status-text.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from './peer-answer.ts';
 
@@ -20,13 +23,14 @@ export interface PolledPeer<Name extends string> {
         readonly reason: string;
         /** True if the peer reports that it is still starting. */
         readonly isStarting?: boolean;
-        readonly isUnreadable?: boolean;
+        /** Absent if it is `silent`. */
+        readonly loss?: Loss;
       };
 }
 
-/** Returns true if the peer has responded, but with something else than verdicts. */
-export const isUnreadable = (outcome: PolledPeer<string>['outcome']): boolean =>
-  outcome.kind === 'error' && outcome.isUnreadable === true;
+/** Returns the code of a failed poll, or undefined for an answer. */
+export const lossIn = (outcome: PolledPeer<string>['outcome']): Loss | undefined =>
+  outcome.kind === 'error' ? (outcome.loss ?? 'silent') : undefined;
 
 /** The last known state of a peer. */
 export interface PeerState<Name extends string> {
@@ -41,7 +45,8 @@ export interface PeerState<Name extends string> {
   readonly lastSuccessMs: number | null;
   /** The error of the last poll, or null if it succeeded or there was none. */
   readonly error: string | null;
-  readonly isUnreadable?: boolean;
+  /** The code of `error`. */
+  readonly loss?: Loss | undefined;
   /** The time of the last change of `isAvailable`. Absent until the first poll ends. */
   readonly since?: Since;
 }
@@ -121,7 +126,7 @@ export class PeerStates<Name extends string> {
     peer.lastMs = endMs;
     peer.monotonicMs = monotonicMs;
     peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, outcome.answer);
-    peer.isUnreadable = isUnreadable(outcome);
+    peer.loss = peer.error === null ? undefined : (lossIn(outcome) ?? 'unusable');
     peer.answer = outcome.kind === 'answer' && peer.error === null ? outcome.answer : NO_ANSWER;
     if (peer.error === null) peer.lastSuccessMs = endMs;
     this.#updateAvailability(peer, endMs);
@@ -142,6 +147,7 @@ export class PeerStates<Name extends string> {
       const before = peer.answer;
       peer.answer = NO_ANSWER;
       peer.error = `no result for ${Math.trunc(ageMs)} ms`;
+      peer.loss = 'silent';
       this.#updateAvailability(peer, nowMs);
       for (const name of before.caches.keys()) change.caches.add(name);
       for (const id of before.deliveryServices.keys()) change.deliveryServices.add(id);
@@ -218,9 +224,11 @@ export class PeerStates<Name extends string> {
     peer.isAvailable = isAvailable;
     this.#countAvailable();
     const { eventType: type, noun } = this.#kind;
+    const { error, loss } = peer;
     this.#onEvent({
       timeMs,
-      description: peer.error ?? `${noun} is reachable`,
+      description: error ?? `${noun} is reachable`,
+      ...(error !== null && { cause: described(error, {}, { summary: shortError(error), loss }) }),
       name: peer.name,
       type,
       isAvailable,
@@ -304,5 +312,6 @@ export interface PeerContact {
   readonly since: Since | null;
   /** The reason why its last response is ignored, or null if it counts or there was no request yet. */
   readonly error: string | null;
-  readonly isUnreadable?: boolean;
+  /** The code of `error`. */
+  readonly loss?: Loss | undefined;
 }

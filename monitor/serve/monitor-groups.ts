@@ -1,12 +1,14 @@
 import { cachegroupsWithoutBackup } from '../../common/assignment/without-backup.ts';
 import type { CacheName, GroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
+import { monotonicNow } from '../../common/time.ts';
 import type { GroupMember, MonitorGroup, MonitorGroups } from '../api/operations-routes.ts';
 import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
 import type { PeerContact } from '../peers/peer-states.ts';
 import { withShortError } from './failed-polls.ts';
 import { rfc3339 } from './http/json-text.ts';
+import { ownFacts, withFacts } from './member-facts.ts';
 import type { Served } from './served.ts';
 
 /**
@@ -53,11 +55,10 @@ function cacheEntry(state: CacheState, group: GroupName | null, self: string, no
   };
 }
 
-/** Adds `since` and `error` to each group and member of `/api/monitor-groups`, and `isStopped` to members. */
-export function withContacts(
-  view: GroupsView,
-  { identity, peering, groups, starts }: Pick<Served, 'identity' | 'peering' | 'groups' | 'starts'>,
-): GroupsView {
+/** Adds `since` and `error` to each group and member of `/api/monitor-groups`, and all else that is known of members. */
+export function withContacts(view: GroupsView, served: Served): GroupsView {
+  const { identity, peering, groups, starts } = served;
+  const listed = served.snapshot()?.monitoring.monitors;
   const sinceStart: PeerContact = { since: { timeMs: identity.startedMs, isLonger: false }, error: null };
   const contactOf = (known: Partial<PeerContact> | undefined): PeerContact => ({
     since: known?.since ?? null,
@@ -67,8 +68,10 @@ export function withContacts(
     const known = own ? peering.states.get(member.name) : groups?.memberContact(member.name);
     const contact = member.self ? sinceStart : contactOf(known);
     const isStopped = contact.error !== null && starts.wasStopped(member.name, contact.since?.timeMs ?? 0);
-    const marks = { ...(isStopped && { isStopped }), ...(known?.isUnreadable && { isUnreadable: true }) };
-    return { ...member, ...withShortError(contact), ...marks };
+    const loss = member.self ? undefined : known?.loss;
+    const marks = { ...(isStopped && { isStopped }), ...(loss === 'unreadable' && { isUnreadable: true }) };
+    const cachegroup = listed?.get(member.name)?.cachegroup || undefined;
+    return { ...member, ...withShortError(contact), loss, ...marks, cachegroup };
   };
   const groupOf = (group: GroupView): GroupView & MonitorGroup => ({
     ...group,
@@ -79,5 +82,11 @@ export function withContacts(
     members: group.members.map((member) => memberOf(member, group.own)),
   });
   const site = view.site && { ...view.site, others: view.site.others.map(withShortError) };
-  return { ...view, groups: view.groups.map(groupOf), ...(site && { site }) };
+  const source = {
+    own: ownFacts(served),
+    heard: served.facts,
+    nowMs: Date.now(),
+    monotonicMs: monotonicNow(),
+  };
+  return { ...view, groups: withFacts(view.groups.map(groupOf), source), ...(site && { site }) };
 }

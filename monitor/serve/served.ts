@@ -5,6 +5,7 @@ import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { ReachMatrix } from '../api/map-routes.ts';
 import type { RemotePollResult } from '../api/monitor-routes.ts';
 import type { Settings } from '../config/settings.ts';
+import type { MonitorFacts } from '../fleet/monitor-facts.ts';
 import type { Report, ReportRequest } from '../fleet/reports/report-format.ts';
 import type { Sender } from '../fleet/reports/senders.ts';
 import type { Moves } from '../fleet/snapshot-sync/moves.ts';
@@ -115,6 +116,8 @@ export interface Served {
   readonly cdnHistory: CdnHistory;
   readonly routers: RouterActivity;
   readonly starts: Pick<MonitorStarts, 'wasStopped'>;
+  /** The versions, snapshots and refusals of other monitors. */
+  readonly facts: MonitorFacts;
   readonly settings: () => Settings;
   readonly snapshots: Pick<SnapshotSync, 'state' | 'differingFiles'> & {
     readonly moves: Pick<Moves, 'newNames' | 'movingFrom'>;
@@ -136,7 +139,3 @@ export interface Served {
   /** Returns the reason why data routes respond 503, or null if the gate is open. */
   readonly gateClosedReason: () => string | null;
 }
-
-/** Returns why a monitor that is ready withholds its verdicts on the CDN, or null if it serves them. */
-export const noVerdictsReason = ({ peering, groups }: Pick<Served, 'peering' | 'groups'>): string | null =>
-  peering.quorumProblem() ?? groups?.blindness.reason ?? null;

@@ -28,7 +28,7 @@ export type Listen = (url: string, onChange: () => void) => { close(): void };
 export type OnNews = (news: unknown) => void;
 
 /** A longer line is no news. */
-const MAX_LINE_LENGTH = 65_536;
+export const MAX_LINE_LENGTH = 65_536;
 
 /** Returns a `Listen` that connects to the `/api/verdict-news` route of each monitor. */
 export const changeListeners =

@@ -12,7 +12,7 @@ import { reasonOf } from '../../parse/unreadable.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from '../../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
-  isUnreadable,
+  lossIn,
   type PeerContact,
   PeerStates,
   type PolledPeer,
@@ -288,7 +288,7 @@ export class GroupPeering {
     const record = getOrCreate(this.#members, member, (): MemberRecord => ({}));
     const hasChanged = (record.contact?.error === null) !== (error === null);
     const since = sinceAfter(record.contact?.since ?? null, hasChanged, endMs);
-    record.contact = { error, since, isUnreadable: isUnreadable(polled.outcome) };
+    record.contact = { error, since, loss: lossIn(polled.outcome) };
     record.failure = 'isUnknownRoute' in outcome ? outcome : null;
     if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
     // One failed member does not make its group unreachable while there is another member to try.

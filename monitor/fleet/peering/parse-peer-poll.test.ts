@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { lossIn } from '../../peers/peer-states.ts';
+import { badStatus, type FetchFailure } from '../../poll/fetch-failure.ts';
 import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { parsePeerPoll } from './parse-peer-poll.ts';
 
@@ -30,4 +32,14 @@ describe('a poll of a peer', () => {
       assert.ok(read.kind === 'error' && read.reason.includes(reason), JSON.stringify(read));
     });
   }
+
+  const failed = (failure: FetchFailure): FetchOutcome => ({ kind: 'failure', failure });
+  for (const [what, outcome, loss] of [
+    ['refuses the connection', failed({ class: 'refused', text: 'connection refused' }), 'silent'],
+    ['returns 503', failed(badStatus(503)), 'not-ready'],
+    ['returns 500', failed(badStatus(500)), 'unusable'],
+    ['sends too much', failed({ class: 'too_large', text: 'too large' }), 'unreadable'],
+    ['sends an error page', answer('<html>'), 'unreadable'],
+  ] as const)
+    it(`has the code ${loss} if the peer ${what}`, () => assert.equal(lossIn(parse(outcome).outcome), loss));
 });

@@ -1,9 +1,14 @@
+import type { Loss } from '../../health/explanation.ts';
 import { reasonOf } from '../../parse/unreadable.ts';
 import { readPeerAnswer } from '../../peers/peer-answer.ts';
 import type { PolledPeer } from '../../peers/peer-states.ts';
+import type { FetchFailure } from '../../poll/fetch-failure.ts';
 import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 
-type PeerPoll = Omit<PolledPeer<string>, 'peer' | 'outcome'> & { readonly outcome: FetchOutcome };
+/** A failure has a `loss` if its request knows more than the status. */
+type Outcome = FetchOutcome & { readonly loss?: Loss | undefined };
+
+type PeerPoll = Omit<PolledPeer<string>, 'peer' | 'outcome'> & { readonly outcome: Outcome };
 
 /** Parses the poll of a peer or a group. The error texts are those of the Go monitor. */
 export function parsePeerPoll<Name extends string>(
@@ -14,10 +19,11 @@ export function parsePeerPoll<Name extends string>(
   return { peer, endMs, monotonicMs, outcome: parseOutcome(`id ${peer} url ${url}`, outcome, endMs) };
 }
 
-function parseOutcome(request: string, outcome: FetchOutcome, endMs: number): PolledPeer<string>['outcome'] {
+function parseOutcome(request: string, outcome: Outcome, endMs: number): PolledPeer<string>['outcome'] {
   if (outcome.kind === 'failure') {
     const { text, status } = outcome.failure;
-    const error = { kind: 'error', reason: `${request} fetch error: ${text}` } as const;
+    const loss = outcome.loss ?? lossOf(outcome.failure);
+    const error = { kind: 'error', reason: `${request} fetch error: ${text}`, loss } as const;
     // A monitor answers 503 until it knows its caches.
     return status === 503 ? { ...error, isStarting: true } : error;
   }
@@ -27,7 +33,12 @@ function parseOutcome(request: string, outcome: FetchOutcome, endMs: number): Po
     return {
       kind: 'error',
       reason: `${request} its answer cannot be read: ${reasonOf(error)}`,
-      isUnreadable: true,
+      loss: 'unreadable',
     };
   }
+}
+
+function lossOf({ class: failureClass, status }: FetchFailure): Loss {
+  if (failureClass === 'status') return status === 503 ? 'not-ready' : 'unusable';
+  return failureClass === 'too_large' || failureClass === 'encoding' ? 'unreadable' : 'silent';
 }

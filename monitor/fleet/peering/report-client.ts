@@ -1,4 +1,5 @@
 import { monotonicNow } from '../../../common/time.ts';
+import type { Loss } from '../../health/explanation.ts';
 import { reasonOf, Unreadable } from '../../parse/unreadable.ts';
 import { badStatus, type FetchFailure, fetchFailure } from '../../poll/fetch-failure.ts';
 import { isUnknownRoute, type MonitorClient, StatusError } from '../links/monitor-client.ts';
@@ -30,6 +31,8 @@ export interface ReportFailure {
   readonly isCertificate?: boolean;
   /** True if the report is not from the expected sender. */
   readonly isOtherMonitor?: boolean;
+  /** Set if `failure` alone would give the wrong code. */
+  readonly loss?: Loss | undefined;
 }
 
 /** The sender that a report must have. */
@@ -59,6 +62,8 @@ export async function fetchReport(
   const url = new URL(reportPath(request), monitorUrl);
   const sentMs = monotonicNow();
   let arrivedMs = null as number | null;
+  // What it means if the next step fails.
+  let loss: Loss | undefined;
   try {
     const text = await client.text(url.href, {
       timeoutMs,
@@ -70,7 +75,9 @@ export async function fetchReport(
         arrivedMs = monotonicNow();
       },
     });
+    loss = 'unreadable';
     const report = parseReport(text);
+    loss = 'unusable';
     if (report.cdn !== cdn) throw new OtherMonitorError(`it monitors CDN "${report.cdn}", not "${cdn}"`);
     const sender = report.monitors[0]?.[1];
     if (monitor !== undefined && sender !== monitor)
@@ -99,6 +106,8 @@ export async function fetchReport(
       isUnknownRoute: site === undefined && isUnknownRoute(error),
       isCertificate: error instanceof CertificateError,
       isOtherMonitor: error instanceof OtherMonitorError,
+      // The load balancer of a dead site responds too.
+      loss: site !== undefined && error instanceof StatusError && error.status >= 500 ? 'silent' : loss,
     };
   }
 }
