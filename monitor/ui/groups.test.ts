@@ -1,16 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  badgeOf,
   canOpenMembers,
   healthOf,
   homesOf,
   othersOf,
   pollersOf,
   pollingsOf,
+  refusingIn,
+  sortedGroups,
   stateOf,
   webUiUrl,
 } from './page/groups.ts';
-import type { GroupMember, MonitorGroup, MonitorGroups } from './page/types.ts';
+import { factsOf, monitorsSummary } from './page/groups-facts.ts';
+import type { GroupMember, MemberFacts, MonitorGroup, MonitorGroups } from './page/types.ts';
 
 const member = (name: string, changes: Partial<GroupMember> = {}): GroupMember => ({
   name,
@@ -82,16 +86,11 @@ it('a group that has taken over cachegroups is shown with their home groups', ()
   assert.equal(homesOf(pollingsOf(document), 'amer').size, 0);
 });
 
-it('a monitor that still answers is not lost, but a site whose load balancer does is', () => {
+it('a monitor is lost only if its code says that it is silent, whatever the text of its error', () => {
   const error = 'id tm-2 url http://tm-2 fetch error: bad HTTP status: 503';
-  const states = [
-    member('tm-2', { error }),
-    member('https://tokyo.example.net', { error }),
-    member('tm-3', { error: 'timeout' }),
-  ];
   assert.deepEqual(
-    states.map((one) => stateOf(one, true)),
-    ['not ready', 'lost', 'lost'],
+    (['not-ready', 'unusable', 'silent'] as const).map((loss) => stateOf(member('a', { error, loss }), true)),
+    ['not ready', 'unusable', 'lost'],
   );
 });
 
@@ -160,10 +159,74 @@ describe('the state of a member', () => {
     [{ since, error: null, live: false }, 'recovering'],
     [{ since, error: 'fetch error: refused', live: false, lastSeenMs: null }, 'lost'],
     [
-      { since, error: 'id a url b its answer cannot be read: invalid JSON', isUnreadable: true },
+      { since, error: 'id a url b its answer cannot be read: invalid JSON', loss: 'unreadable' },
       'unreadable',
     ],
   ];
   for (const [changes, state] of cases)
     it(state, () => assert.equal(stateOf(member('a', changes), false), state));
+});
+
+describe('what monitors report of themselves', () => {
+  const DATE_MS = Date.UTC(2027, 0, 7, 3);
+  const snapshot = { id: String(DATE_MS / 1000), dateMs: DATE_MS, lag: null };
+  const reporting = (name: string, changes: Partial<MemberFacts> = {}) =>
+    member(name, {
+      facts: { version: '0.5.0', snapshot, refusal: null, heardMs: DATE_MS, isCurrent: true, ...changes },
+    });
+  const refusal = { code: 'cut-off', reason: 'no cache has answered' } as const;
+  const [well, older] = [reporting('well'), member('older')];
+  const refusing = reporting('refusing', { refusal });
+  const behind = reporting('behind', { snapshot: { ...snapshot, lag: 'behind' } });
+  const silent = reporting('silent', { isCurrent: false });
+  const refusedOnce = reporting('refused-once', { refusal, isCurrent: false });
+
+  for (const [monitor, texts] of [
+    [well, ['answers them', '03:00:00 UTC', '0.5.0']],
+    [refusing, ['refuses them: no cache has answered', '03:00:00 UTC', '0.5.0']],
+    [behind, ['answers them', '03:00:00 UTC, behind', '0.5.0']],
+    [older, ['unknown', 'unknown', 'unknown']],
+    [silent, ['unknown since 03:00:00 UTC', 'last known: 03:00:00 UTC', 'last known: 0.5.0']],
+  ] as const)
+    it(`is listed for the monitor "${monitor.name}"`, () =>
+      assert.deepEqual(
+        factsOf(monitor, DATE_MS + 60_000).map(({ text }) => text),
+        texts,
+      ));
+
+  for (const [monitors, text, level] of [
+    [[well, well], 'All 2 monitors answer routers, with the same snapshot.', 'plain'],
+    [[well, older, silent], 'well answers routers. The state of older, silent is unknown.', 'plain'],
+    [[well, behind], 'behind has an older snapshot.', 'warn'],
+    [[refusing, refusedOnce], 'refusing refuses routers. The state of refused-once is unknown.', 'bad'],
+    [[refusing, refusing], 'All 2 monitors refuse routers.', 'bad'],
+  ] as const)
+    it(`is summed up as "${text}"`, () => assert.deepEqual(monitorsSummary(monitors), { text, level }));
+
+  const up = { all: 12, available: 12, unconfirmed: 0, down: 0 };
+  for (const [members, caches, text, level] of [
+    [[well, older], up, 'all members live', 'good'],
+    [[well, behind], up, 'snapshot behind', 'warn'],
+    [[well, refusing], up, '1 of 2 refusing routers', 'warn'],
+    [[refusing], up, 'refuses routers', 'bad'],
+    [[older], { ...up, available: 0, unconfirmed: 12 }, 'caches unconfirmed', 'warn'],
+    [[well], { ...up, available: 0, down: 12 }, 'no cache available', 'warn'],
+    [[{ ...refusedOnce, live: false, error: 'timeout' }], up, 'no member live', 'bad'],
+  ] as const)
+    it(`heads the card of a group with "${text}"`, () =>
+      assert.deepEqual(badgeOf(group('emea', { members: [...members] }), caches), { text, level }));
+
+  it('names those that refuse routers now, at other sites too', () => {
+    const site = group('tokyo', { site: true, monitors: [{ name: 'tokyo-0', facts: refusing.facts }] });
+    const own = group('emea', { members: [well, refusing, refusedOnce] });
+    assert.deepEqual(refusingIn(documentOf(own, site)), ['refusing', 'tokyo-0']);
+  });
+
+  it('sorts those that refuse routers before those that are behind', () => {
+    const [sorted] = sortedGroups([group('emea', { members: [older, behind, refusing] })], 'condition');
+    assert.deepEqual(
+      sorted?.members.map(({ name }) => name),
+      ['refusing', 'behind', 'older'],
+    );
+  });
 });

@@ -28,7 +28,7 @@ describe('a cachegroup with a healthy cache', () => {
     ['Path lost', 'trouble', { upFrom: 'amer' }],
     ['Nearly full', 'trouble', { kbps: 160 }],
     ['Full', 'trouble', { kbps: 190, keptBy: 'cachegroup' }],
-    ['Unconfirmed', 'unknown', { isUnconfirmed: true }],
+    ['Unconfirmed', 'unknown', { condition: 'unconfirmed', isUnconfirmed: true }],
     ['Waiting', 'unknown', { condition: 'waiting' }],
   ] as const)
     it(`is "${word}" if the other has ${JSON.stringify(other)}`, () => {
@@ -75,21 +75,28 @@ describe('the map after apac has lost power', () => {
       assert.deepEqual(
         dots.map(({ text }) => text),
         [
-          'tokyo: Down, 0 of 1 up, polled by emea for apac',
-          'sydney: Has room, 1 of 1 up, polled by emea for apac',
+          'tokyo: Down, 0 of 1 up, polled by emea instead of apac',
+          'sydney: Has room, 1 of 1 up, polled by emea instead of apac',
           'london: Has room, 1 of 1 up, polled by emea',
         ],
       );
       assert.deepEqual(hubsOf(document, dots, points), [
         { name: 'emea', isLost: false, point: { x: 0, y: 0 } },
-        { name: 'apac', isLost: true, point: { x: 30, y: 0 } },
+        { name: 'apac', isLost: true, point: { x: 20, y: -10 } },
       ]);
       assert.deepEqual(hubsOf(document, dots, new Map()), []);
-      assert.deepEqual(groupNews(document, dots), [
-        'Group apac is lost.',
-        'emea polls tokyo, sydney for apac.',
-      ]);
+      assert.deepEqual(groupNews(document, dots), ['Group apac is lost: group emea takes tokyo, sydney.']);
     });
+
+  it("draws a group at its monitors' own cachegroup", () => {
+    const apac = group('apac', ['sydney', 'tokyo'], 'timeout');
+    const members = apac.members.map((member) => ({ ...member, cachegroup: 'sydney' }));
+    const groups = [{ ...apac, members }];
+    const document = { mode: 'distributed', groups, failovers: [] } as unknown as MonitorGroups;
+    assert.deepEqual(hubsOf(document, dotsOf(all, pollingsOf(document)), points), [
+      { name: 'apac', isLost: true, point: points.get('sydney') },
+    ]);
+  });
 });
 
 describe('the reach matrix', () => {

@@ -1,7 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { type Box, centreOf, dotSize, Floor, fit, isInside, onScreen, zoomed } from './page/map-layout.ts';
+import {
+  type Box,
+  centreOf,
+  dotSize,
+  Floor,
+  fit,
+  isInside,
+  onScreen,
+  type Point,
+  wayBetween,
+  zoomed,
+} from './page/map-layout.ts';
 
 const [desktop, phone] = [
   { width: 1000, height: 480 },
@@ -18,6 +29,23 @@ describe('the middle of the map', () => {
     ['Fiji, on both sides of the date line', [178, -179.9], 150],
   ] as const)
     it(`is at ${centre} degrees for ${what}`, () => assert.equal(centreOf(longitudes), centre));
+});
+
+describe('a line between two places', () => {
+  const lines = (a: Point, b: Point) => wayBetween(a, b, { x: 0, y: 0, zoom: 1 }, desktop);
+  const [newYork, london, tokyo] = [
+    { x: 300, y: 100 },
+    { x: 500, y: 50 },
+    { x: 900, y: 130 },
+  ];
+
+  it('is straight across the Atlantic', () => assert.deepEqual(lines(newYork, london), [[newYork, london]]));
+
+  it('leaves the map to cross the Pacific, and returns on the other side', () =>
+    assert.deepEqual(lines(tokyo, newYork), [
+      [newYork, { x: 0, y: 122.5 }],
+      [tokyo, { x: 1000, y: 122.5 }],
+    ]));
 });
 
 describe('the camera', () => {

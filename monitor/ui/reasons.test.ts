@@ -140,7 +140,10 @@ describe('an incident', () => {
     ],
     [{ subject: 'group', kind: 'up', reason: 'Distributed peer group is reachable' }, 'reachable'],
     [{ subject: 'peer', kind: 'up', reason: 'Peer is reachable', seenBy: 'tm-2' }, 'reachable, seen by tm-2'],
-    [{ subject: 'peer', reason: REFUSED, seenBy: 'tm-2' }, 'lost: connection refused, seen by tm-2'],
+    [
+      { subject: 'peer', cause: { summary: 'connection refused', loss: 'silent' }, seenBy: 'tm-2' },
+      'lost: connection refused, seen by tm-2',
+    ],
     [
       { subject: 'traffic-ops', kind: 'up', reason: 'down for 2 min' },
       'working again, after being down for 2 min',

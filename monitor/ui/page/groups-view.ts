@@ -1,21 +1,26 @@
-/** The Groups view: which monitors are live, which group polls what, and which handovers are in progress. */
+/** The Groups view: the state of each monitor, which group polls what, and which handovers are in progress. */
 
 import { byId, element, replaceChanged, setText } from './dom.ts';
-import { duration, lastingText, visible } from './format.ts';
+import { count, duration, lastingText, visible } from './format.ts';
 import {
   addressOf,
+  badgeOf,
+  type CacheNumbers,
   canOpenMembers,
   healthOf,
   homesOf,
   lossOf,
+  monitorsOf,
   pollingsOf,
   signOf,
   sortedGroups,
   stateOf,
   webUiUrl,
 } from './groups.ts';
+import { factsOf, isRefusing, type Monitor, monitorsSummary } from './groups-facts.ts';
 import { monitorNow } from './monitor-api.ts';
-import { describeOtherSite, describeSite, otherSiteOf } from './sites.ts';
+import { writeState } from './page-state.ts';
+import { describeOtherSite, describeSite, otherSiteOf, titleOf } from './sites.ts';
 import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from './types.ts';
 
 /** A group's data counts as stale after this long. */
@@ -24,7 +29,7 @@ const STALE_MS = 5000;
 /** @param document null if not loaded yet */
 export function showGroups(
   document: MonitorGroups | null,
-  cachegroups: Map<string, { all: number; available: number; down: number }>,
+  cachegroups: ReadonlyMap<string, CacheNumbers>,
   sort: GroupSortKey = 'name',
 ) {
   const legacy = document === null || document.mode === 'legacy';
@@ -40,10 +45,10 @@ export function showGroups(
       ...group,
       name: 'This monitor and its peers',
     }));
-    replaceChanged(
-      byId('groups-list'),
-      peers.map((group) => cardOf(group, '', hasLinks, cachegroups, new Map())),
-    );
+    replaceChanged(byId('groups-list'), [
+      ...summaryOf(peers),
+      ...peers.map((group) => cardOf(group, '', hasLinks, cachegroups, new Map())),
+    ]);
     byId('handovers').replaceChildren();
     return;
   }
@@ -54,19 +59,20 @@ export function showGroups(
     byId('groups-head'),
     `This monitor belongs to group ${group}${revisionText} · assigned by ${sourceLabel(source)}`,
   );
-  replaceChanged(
-    byId('groups-list'),
-    sortedGroups(groups, sort).map((each) => {
-      const other = otherSiteOf(document, each);
-      const note = each.own
-        ? 'this group'
-        : each.site && each.name === (other?.name ?? each.name)
-          ? 'site'
-          : '';
-      const site = other && describeOtherSite(document, each, other);
-      return cardOf(each, note, hasLinks, cachegroups, homesOf(pollings, each.name), site);
-    }),
-  );
+  const cards = sortedGroups(groups, sort).map((each) => {
+    const other = otherSiteOf(document, each);
+    const note = each.own
+      ? 'this group'
+      : each.site && each.name === (other?.name ?? each.name)
+        ? 'site'
+        : '';
+    const site = other && describeOtherSite(document, each, other);
+    const homes = [...homesOf(pollings, each.name)].map(
+      ([name, home]) => [name, titleOf(document, home)] as const,
+    );
+    return cardOf(each, note, hasLinks, cachegroups, new Map(homes), site);
+  });
+  replaceChanged(byId('groups-list'), [...summaryOf(groups), ...cards]);
   byId('handovers').replaceChildren(
     ...(handovers.length === 0
       ? []
@@ -81,6 +87,15 @@ export function showGroups(
           ),
         ]),
   );
+}
+
+function summaryOf(groups: readonly MonitorGroup[]): HTMLElement[] {
+  // A site that lists no monitors must not drop out of "all".
+  const monitors = groups.flatMap((group) =>
+    group.site && !group.monitors?.length ? { name: `site ${group.name}` } : monitorsOf(group),
+  );
+  const { text, level } = monitorsSummary(monitors);
+  return text === '' ? [] : [element('p', { id: 'monitors-summary', 'data-level': level }, visible(text))];
 }
 
 function withoutBackupOf(cachegroups: readonly string[]) {
@@ -111,67 +126,66 @@ function cardOf(
   group: MonitorGroup,
   note: string,
   hasLinks: boolean,
-  counts: Map<string, { all: number; available: number; down: number }>,
+  counts: ReadonlyMap<string, CacheNumbers>,
   homes: ReadonlyMap<string, string>,
   site: ReturnType<typeof describeOtherSite> | null = null,
 ) {
   const health = site?.health ?? healthOf(group);
   const unreachable = group.unreachableCachegroups ?? [];
-  const live = group.members.filter((member) => signOf(member, group.own) === 'live').length;
-  const badge =
-    live === 0
-      ? 'no member live'
-      : live === group.members.length
-        ? 'all members live'
-        : `${live} of ${group.members.length} members live`;
   const lasting =
     group.since == null
       ? ''
       : `${group.reachable ? 'reachable' : lossOf(group.members)} for ${lastingText(group.since, monitorNow())}`;
   const polled = [...new Set([...group.cachegroups, ...homes.keys()])];
-  let [all, available] = [0, 0];
-  for (const cachegroup of polled) {
-    all += counts.get(cachegroup)?.all ?? 0;
-    available += counts.get(cachegroup)?.available ?? 0;
-  }
+  const sum = (key: keyof CacheNumbers): number =>
+    polled.reduce((total, name) => total + (counts.get(name)?.[key] ?? 0), 0);
+  const [all, available, unconfirmed] = [sum('all'), sum('available'), sum('unconfirmed')];
+  const badge = badgeOf(group, { all, available, unconfirmed, down: sum('down') }, site);
   // A small age is normal, and showing it would make the text flicker.
   const age =
     group.own || !group.ageMs || group.ageMs < STALE_MS ? '' : `last report ${duration(group.ageMs)} ago`;
   return element(
     'article',
-    { class: 'card', 'data-health': health },
+    { class: 'card', 'data-health': health, 'data-level': badge.level },
     element(
       'header',
       {},
       element('h3', {}, group.name, ...(note === '' ? [] : [element('span', { class: 'own' }, note)])),
-      element('span', { class: 'badge' }, site?.badge ?? badge),
+      element('span', { class: 'badge' }, badge.text),
     ),
     element(
       'p',
       { class: 'quiet' },
       [
         lasting,
-        polled.length === 0 ? 'polls nothing now' : all > 0 && `${available} of ${all} caches available`,
+        polled.length === 0
+          ? 'polls nothing now'
+          : all > 0 && `${count(available)} of ${count(all)} caches available`,
+        unconfirmed > 0 && `${count(unconfirmed)} unconfirmed`,
         age,
       ]
         .filter(Boolean)
         .join(' · '),
     ),
     ...(site?.notes ?? []).map((text) => element('p', { class: 'site-note' }, text)),
-    element('ul', { class: 'members' }, ...group.members.map((member) => memberOf(member, group, hasLinks))),
+    element(
+      'ul',
+      { class: 'members' },
+      ...group.members.map((member) => memberOf(member, group, hasLinks)),
+      ...(group.monitors ?? []).map((monitor) =>
+        element('li', { class: 'site-monitor' }, element('span', {}, monitor.name), factsListOf(monitor)),
+      ),
+    ),
     element(
       'p',
       { class: 'chips' },
       ...polled.map((name) => {
-        const down = counts.get(name)?.down ?? 0;
-        const chip = element(
-          'a',
-          { class: 'chip', href: `#caches?cachegroup=${encodeURIComponent(name)}` },
-          name,
-        );
+        const { down = 0, unconfirmed: unsure = 0 } = counts.get(name) ?? {};
+        const chip = element('a', { class: 'chip', href: writeState({ cachegroup: name }) }, name);
         const home = homes.get(name);
         if (home !== undefined) chip.append(visible(` for ${home}`));
         if (down > 0) chip.append(element('b', {}, ` ${down} down`));
+        if (unsure > 0) chip.append(element('i', {}, ` ${unsure} unconfirmed`));
         chip.dataset['level'] = down > 0 ? 'some' : 'none';
         return chip;
       }),
@@ -188,7 +202,7 @@ function memberOf(member: GroupMember, { own, site }: MonitorGroup, hasLinks: bo
   const lasting = since == null ? '' : ` for ${lastingText(since, monitorNow())}`;
   return element(
     'li',
-    { 'data-sign': sign },
+    { 'data-sign': sign, 'data-refusing': isRefusing(member) },
     element('span', { class: 'dot', 'aria-hidden': 'true' }, sign === 'live' ? '●' : '○'),
     // A monitor that Traffic Ops does not list has no address, and a site's port needs a client certificate.
     hasLinks && host !== '' && !site
@@ -200,5 +214,16 @@ function memberOf(member: GroupMember, { own, site }: MonitorGroup, hasLinks: bo
       `${self ? 'this monitor, ' : ''}${stateOf(member, own)}${lasting}`,
     ),
     ...(error ? [element('span', { class: 'member-error' }, member.shortError ?? error)] : []),
+    ...(site ? [] : [factsListOf(member)]),
   );
 }
+
+const factsListOf = (monitor: Monitor): HTMLElement =>
+  element(
+    'dl',
+    { class: 'member-facts' },
+    ...factsOf(monitor, monitorNow()).flatMap(({ label, text, level }) => [
+      element('dt', {}, label),
+      element('dd', { 'data-level': level }, text),
+    ]),
+  );

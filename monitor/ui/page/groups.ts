@@ -1,5 +1,6 @@
 /** Interprets `/api/monitor-groups`: which group polls what, and which members are live. */
 
+import { isRefusing, lagOf, type Monitor } from './groups-facts.ts';
 import { lossWord } from './incident-texts.ts';
 import { ageRank, sortedBy } from './sorting.ts';
 import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from './types.ts';
@@ -54,7 +55,6 @@ export function signOf(
 export function stateOf(member: GroupMember, own: boolean) {
   const sign = signOf(member, own);
   if (sign !== 'silent') return sign === 'live' ? 'live' : 'not polled yet';
-  if (member.isUnreadable) return 'unreadable';
   // It responds, but not yet for long enough to get its share of the polls back.
   return member.error === null ? 'recovering' : lossOf([member]);
 }
@@ -62,8 +62,7 @@ export function stateOf(member: GroupMember, own: boolean) {
 /** Returns the word for monitors whose verdicts are missing. Only silent ones are lost. */
 export function lossOf(members: readonly GroupMember[]) {
   if (members.length > 0 && members.every(({ isStopped }) => isStopped)) return 'stopped';
-  // A site's members are its URLs, and the load balancer of a dead site answers too.
-  const words = members.map(({ name, error }) => (name.includes('://') ? 'lost' : lossWord(error ?? '')));
+  const words = members.map(({ loss = 'silent' }) => lossWord(loss));
   return words.includes('lost') ? 'lost' : (words[0] ?? 'lost');
 }
 
@@ -74,9 +73,24 @@ export const peersOf = (document: MonitorGroups | null) =>
 /** Peers whose verdicts are missing. */
 export const lostPeersOf = (document: MonitorGroups | null) => peersOf(document).filter(({ error }) => error);
 
+/** The members of another site are its URLs, so it lists its monitors separately. */
+export const monitorsOf = ({ site, members, monitors = [] }: MonitorGroup): readonly Monitor[] =>
+  site ? monitors : members;
+
+/** Returns the names of the monitors, in all groups and sites, that are known to refuse routers now. */
+export const refusingIn = (document: MonitorGroups | null): string[] =>
+  (document?.groups ?? [])
+    .flatMap(monitorsOf)
+    .filter(isRefusing)
+    .map(({ name }) => name);
+
 /** Sorts the groups and the members of each. */
 export function sortedGroups(groups: readonly MonitorGroup[], key: GroupSortKey): MonitorGroup[] {
-  const ranks = { dead: 0, silent: 0, partly: 1, unknown: 1, live: 2 };
+  const ranks = { dead: 0, silent: 0, refusing: 1, partly: 2, unknown: 2, lagging: 3, live: 4 };
+  const worstOf = (condition: keyof typeof ranks, monitors: readonly Monitor[]): keyof typeof ranks => {
+    if (ranks[condition] > ranks.refusing && monitors.some(isRefusing)) return 'refusing';
+    return condition === 'live' && monitors.some(lagOf) ? 'lagging' : condition;
+  };
   const sorted = <T extends { name: string; since?: Since | null }>(
     items: readonly T[],
     conditionOf: (item: T) => keyof typeof ranks,
@@ -88,9 +102,9 @@ export function sortedGroups(groups: readonly MonitorGroup[], key: GroupSortKey)
       key === 'longest',
       ({ name }) => name,
     );
-  return sorted(groups, healthOf).map((group) => ({
+  return sorted(groups, (group) => worstOf(healthOf(group), monitorsOf(group))).map((group) => ({
     ...group,
-    members: sorted(group.members, (member) => signOf(member, group.own)),
+    members: sorted(group.members, (member) => worstOf(signOf(member, group.own), [member])),
   }));
 }
 
@@ -102,6 +116,33 @@ export function healthOf({ members, reachable, own }: MonitorGroup): 'live' | 'p
   const signs = members.map((member) => signOf(member, own));
   if (!reachable || !signs.includes('live')) return 'dead';
   return signs.includes('silent') ? 'partly' : 'live';
+}
+
+/** The caches of a cachegroup or a group. `available` has only confirmed ones. */
+export type CacheNumbers = Readonly<Record<'all' | 'available' | 'unconfirmed' | 'down', number>>;
+
+/**
+ * Returns the worst that is known of a group, for the head of its card.
+ * @param site replaces the state of the members if the group is another site
+ */
+export function badgeOf(
+  group: MonitorGroup,
+  { available, unconfirmed, down }: CacheNumbers,
+  site: { badge: string; health: ReturnType<typeof healthOf> } | null = null,
+): { text: string; level: 'bad' | 'warn' | 'good' } {
+  const [health, monitors] = [site?.health ?? healthOf(group), monitorsOf(group)];
+  const live = group.members.filter((member) => signOf(member, group.own) === 'live').length;
+  const some = live === group.members.length ? 'all members' : `${live} of ${group.members.length} members`;
+  const presence = site?.badge ?? (live === 0 ? 'no member live' : `${some} live`);
+  const refusing = monitors.filter(isRefusing).length;
+  if (refusing > 0 && refusing === monitors.length) return { text: 'refuses routers', level: 'bad' };
+  if (health === 'dead') return { text: presence, level: 'bad' };
+  if (refusing > 0) return { text: `${refusing} of ${monitors.length} refusing routers`, level: 'warn' };
+  if (health === 'partly') return { text: presence, level: 'warn' };
+  if (available === 0 && unconfirmed + down > 0)
+    return { text: unconfirmed > 0 ? 'caches unconfirmed' : 'no cache available', level: 'warn' };
+  const lag = monitors.map(lagOf).find(Boolean);
+  return lag ? { text: `snapshot ${lag}`, level: 'warn' } : { text: presence, level: 'good' };
 }
 
 /**

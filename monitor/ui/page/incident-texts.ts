@@ -2,7 +2,7 @@
 
 import { count, listOf, plural } from './format.ts';
 import { causeIn, causeText } from './reasons.ts';
-import type { Change, ChangeKind, Incident, SubjectKind } from './types.ts';
+import type { Change, ChangeKind, Explanation, Incident, SubjectKind } from './types.ts';
 
 export const changeWords: Record<ChangeKind, { sign: string; word: string; condition: string }> = {
   down: { sign: '▼', word: 'down', condition: 'down' },
@@ -54,24 +54,26 @@ function causeOf(change: Change): readonly [finding: string, source: string] {
   return [text.replace(/\bthis monitor\b/, () => seenBy), `, seen by ${seenBy}`];
 }
 
-/** The errors of requests that another monitor has answered, with something else than verdicts. */
-const UNUSABLE =
-  /bad HTTP status|answer cannot be read|report is malformed|is no report|no new poll|it monitors CDN|is the URL of site/;
+const LOSS_WORDS: Record<NonNullable<Explanation['loss']>, string> = {
+  silent: 'lost',
+  'not-ready': 'not ready',
+  unreadable: 'unreadable',
+  unusable: 'unusable',
+};
 
-/** Returns the word for a monitor or group whose verdicts are missing. Only a silent one is lost. */
-export const lossWord = (error: string) =>
-  error.includes('bad HTTP status: 503') ? 'not ready' : UNUSABLE.test(error) ? 'unusable' : 'lost';
+/** Returns the word for a monitor or group whose verdicts are missing. The history of earlier releases has no code. */
+export const lossWord = (loss: Explanation['loss']): string => (loss && LOSS_WORDS[loss]) ?? 'unavailable';
 
 /** A monitor knows only whether its requests succeed, not whether the other side runs. */
-function wordOf({ subject, kind }: Change, cause: string) {
+function wordOf({ subject, kind, cause }: Change) {
   if (subject === 'traffic-ops') return kind === 'up' ? 'working' : 'failing';
-  if (subject === 'peer' || subject === 'group') return kind === 'up' ? 'reachable' : lossWord(cause);
+  if (subject === 'peer' || subject === 'group') return kind === 'up' ? 'reachable' : lossWord(cause?.loss);
   return changeWords[kind].word;
 }
 
 function sentence(change: Change, cause: string) {
   const { subject, kind } = change;
-  const word = wordOf(change, cause);
+  const word = wordOf(change);
   if (cause === '') return word;
   if (subject === 'cache' && kind === 'up' && change.cause?.isProblem) return `up despite ${cause}`;
   if (subject === 'traffic-ops' && kind === 'up') return `${word} again, after being ${cause}`;
@@ -91,6 +93,27 @@ function causesOf({ causes, first }: Incident) {
     return changes.slice(0, 1).map((one) => ({ count: names.length, names, cause: causeIn(one) }));
   });
   return { count: known.length, first: known };
+}
+
+type Causes = NonNullable<Incident['causes']>['first'];
+
+/** Returns a text such as `apac is down: amer takes tokyo, sydney; emea takes mumbai`, for each reason. */
+function movesText(causes: Causes, isSite: (group: string) => boolean): string[] {
+  const moved = causes.flatMap(({ names }) => names);
+  return [...Map.groupBy(causes, ({ cause }) => cause.move?.why)].map(([why, same]) => {
+    // With a CDN file, groups have the names of cachegroups, and "tokyo is down" would blame the caches.
+    const namesake = moved.find((name) => why?.startsWith(`${name} `));
+    const noun = namesake === undefined ? '' : isSite(namesake) ? 'site ' : 'group ';
+    const takers = [...Map.groupBy(same, ({ cause }) => cause.move?.to)].map(([to, shares]) => {
+      const all = shares.reduce((sum, share) => sum + share.count, 0);
+      const names = listOf(
+        shares.flatMap((share) => share.names),
+        all,
+      );
+      return `${to} takes ${why === undefined ? 'back ' : ''}${names}`;
+    });
+    return (why === undefined ? '' : `${noun}${why}: `) + takers.join('; ');
+  });
 }
 
 /**
@@ -113,8 +136,9 @@ export function incidentTexts(incident: Incident, isSite: (group: string) => boo
   });
   const rest = all - causes.first.reduce((sum, shared) => sum + shared.count, 0);
   const what = [
-    ...(causes.count > 1 ? [`${count(causes.count)} different causes`] : []),
-    ...parts,
+    // Cachegroups that move to different groups usually have one cause.
+    ...(causes.count > 1 && subject !== 'cachegroup' ? [`${count(causes.count)} different causes`] : []),
+    ...(causes.first.every(({ cause }) => cause.move) ? movesText(causes.first, isSite) : parts),
     ...(rest > 0 ? [`${count(rest)} more not listed`] : []),
   ];
   return { who: plural(all, noun), where, what: what.join(' · ') };

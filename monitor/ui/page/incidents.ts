@@ -112,7 +112,11 @@ export class IncidentList {
       element('time', { title: dateAndTime(incident.timeMs) }, this.#options.timeText(incident.timeMs)),
       element('span', { class: 'event-sign', 'aria-hidden': 'true' }, changeWords[incident.kind].sign),
       element('b', {}, who),
-      element('span', { class: 'event-type', title: where }, where),
+      element(
+        'span',
+        { class: 'event-type', title: where, 'data-place': incident.subject === 'cache' },
+        where,
+      ),
       element('span', { class: 'event-what', title: what }, what),
     ];
   }

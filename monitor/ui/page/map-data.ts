@@ -10,6 +10,7 @@ import {
 import { count, listOf } from './format.ts';
 import { healthOf, lossOf, type Polling } from './groups.ts';
 import type { Point } from './map-layout.ts';
+import { titleOf } from './sites.ts';
 import { sortedBy } from './sorting.ts';
 import type { MonitorGroups } from './types.ts';
 
@@ -33,21 +34,22 @@ export function dotsOf(cachegroups: readonly Cachegroup[], pollings: ReadonlyMap
   const rankOf = (one: Cachegroup) =>
     needsAttention(stateOfCachegroup(one)) ? worstFirst(one) : pollings.get(one.name)?.home ? 0 : 1;
   return sortedBy(cachegroups, rankOf, false, ({ name }) => name).map((cachegroup) => {
-    const { name, available, caches } = cachegroup;
+    const { name, available, unconfirmed, caches } = cachegroup;
     const polling = pollings.get(name) ?? UNPOLLED;
     const state = stateOfCachegroup(cachegroup);
-    const up = `${count(available)} of ${count(caches)} ${state.word === 'Unconfirmed' ? 'last known up' : 'up'}`;
-    const text = [`${name}: ${state.word}`, up, pollingText(polling)].filter(Boolean).join(', ');
+    const up = `${count(available)} of ${count(caches)} up`;
+    const unsure = unconfirmed > 0 && `${count(unconfirmed)} unconfirmed`;
+    const text = [`${name}: ${state.word}`, up, unsure, pollingText(polling)].filter(Boolean).join(', ');
     return { ...polling, name, state, text };
   });
 }
 
 export const pollingText = ({ groups, home }: Polling) =>
-  groups.length === 0 ? '' : `polled by ${groups.join(' and ')}${home === null ? '' : ` for ${home}`}`;
+  groups.length === 0 ? '' : `polled by ${groups.join(' and ')}${home === null ? '' : ` instead of ${home}`}`;
 
 /**
- * Places each group at the cachegroup of its name, or else in the middle of the cachegroups that it normally polls. So
- * a failover does not move it.
+ * Places each group at the cachegroup of its monitors, or of its name, or else at the most central one that it normally
+ * polls. So a failover does not move it.
  */
 export function hubsOf(
   document: MonitorGroups | null,
@@ -62,20 +64,27 @@ export function hubsOf(
     const usual = placed.filter(({ groups, home }) => (home ?? groups[0]) === name);
     const around = (usual.length > 0 ? usual : polled).flatMap((dot) => points.get(dot.name) ?? []);
     const mean = (key: keyof Point) => around.reduce((sum, one) => sum + one[key], 0) / around.length;
-    const point = points.get(name) ?? { x: mean('x'), y: mean('y') };
-    return Number.isNaN(point.x) ? [] : { name, isLost: healthOf(group) === 'dead', point };
+    const middle = { x: mean('x'), y: mean('y') };
+    const distance = ({ x, y }: Point): number => Math.hypot(x - middle.x, y - middle.y);
+    const own = [...group.members.map(({ cachegroup = '' }) => cachegroup), name];
+    const [point] = [
+      ...own.flatMap((one) => points.get(one) ?? []),
+      ...around.sort((a, b) => distance(a) - distance(b)),
+    ];
+    return point === undefined ? [] : { name, isLost: healthOf(group) === 'dead', point };
   });
 }
 
 /** Returns a sentence for each group whose verdicts are missing, and for each that stands in for another. */
 export function groupNews(document: MonitorGroups | null, dots: readonly Dot[]): string[] {
-  const lost = document?.groups.filter((group) => healthOf(group) === 'dead') ?? [];
-  const moved = dots.filter(({ home }) => home !== null);
-  return [
-    ...lost.map(({ name, site, members }) => `${site ? 'Site' : 'Group'} ${name} is ${lossOf(members)}.`),
-    ...[...Map.groupBy(moved, pollingText).values()].map(
-      (some) =>
-        `${some[0]?.groups.join(' and ')} polls ${listOf(some.map(({ name }) => name))} for ${some[0]?.home}.`,
-    ),
-  ];
+  const sentences = (document?.groups ?? []).flatMap((group) => {
+    const title = titleOf(document, group.name);
+    const moved = dots.filter(({ home }) => home === group.name);
+    const takers = [...Map.groupBy(moved, ({ groups }) => groups.join(' and '))].map(
+      ([taker, some]) => `${titleOf(document, taker)} takes ${listOf(some.map(({ name }) => name))}`,
+    );
+    if (healthOf(group) !== 'dead') return takers.map((text) => `${text} from ${title}`);
+    return `${title} is ${lossOf(group.members)}${takers.length > 0 ? ': ' : ''}${takers.join('; ')}`;
+  });
+  return sentences.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`);
 }

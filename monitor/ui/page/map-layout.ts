@@ -52,6 +52,23 @@ export const onScreen = ({ x, y }: Point, camera: Camera, { width, height }: Siz
   y: (y - camera.y) * camera.zoom + height / 2,
 });
 
+/**
+ * Returns the shorter way between two pixels as straight lines. If it crosses the edge of the world, it leaves the map
+ * on one side and returns on the other.
+ */
+export function wayBetween(a: Point, b: Point, camera: Camera, frame: Size): (readonly [Point, Point])[] {
+  const [west, east] = a.x < b.x ? [a, b] : [b, a];
+  const width = WORLD_SIZE * camera.zoom;
+  if (east.x - west.x <= width / 2) return [[a, b]];
+  const edge = onScreen({ x: -WORLD_SIZE / 2, y: 0 }, camera, frame).x;
+  const share = Math.max(0, Math.min(1, (west.x - edge) / Math.max(1, west.x + width - east.x)));
+  const y = west.y + share * (east.y - west.y);
+  return [
+    [west, { x: edge, y }],
+    [east, { x: edge + width, y }],
+  ];
+}
+
 const inWorld = (value: number) => Math.max(-WORLD_SIZE / 2, Math.min(WORLD_SIZE / 2, value));
 
 /** Moves the picture by some pixels. */

@@ -16,6 +16,7 @@ import {
   type Point,
   panned,
   type Size,
+  wayBetween,
   zoomed,
 } from './map-layout.ts';
 import { writeState } from './page-state.ts';
@@ -127,8 +128,9 @@ export class MapPicture {
         .flatMap(({ dot, box }) =>
           hubs
             .filter(({ hub }) => dot.groups.includes(hub.name))
-            .map((from) => `M${at(from.box)}L${at(box)}`),
+            .flatMap((from) => wayBetween(from.box, box, camera, frame)),
         )
+        .map(([from, to]) => `M${at(from)}L${at(to)}`)
         .join('');
     setAttribute(byId('map-polls'), 'd', lines(false));
     setAttribute(byId('map-failovers'), 'd', lines(true));

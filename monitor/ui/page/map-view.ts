@@ -157,7 +157,13 @@ function newsOf(dots: readonly Dot[], groups: MonitorGroups | null) {
       ),
     );
   if (troubled.length > MAX_LISTED)
-    links.push(element('a', { href: '#cachegroups' }, `and ${count(troubled.length - MAX_LISTED)} more`));
+    links.push(
+      element(
+        'a',
+        { href: writeState({ view: 'cachegroups' }) },
+        `and ${count(troubled.length - MAX_LISTED)} more`,
+      ),
+    );
   const calm = dots.length === 0 ? 'This monitor has no caches.' : 'No cachegroup needs attention.';
   return [
     element('p', { class: 'marks' }, ...(links.length === 0 ? [calm] : links)),

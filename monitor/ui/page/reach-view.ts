@@ -70,12 +70,18 @@ export class ReachView {
     const problems = [...others, ...cachegroups].filter(({ problem }) => problem !== '').length;
     setText(byId('reach-count'), `${plural(problems, 'row')} with a failing path`);
     replaceChanged(byId('reach-head'), [
-      element('th', { scope: 'col' }, 'Reached from'),
+      element('th', { scope: 'col' }, 'Target'),
       ...groups.map(({ name, isHeard }) =>
         element(
           'th',
           { scope: 'col', class: 'from' },
-          element('span', {}, name, ...(isHeard ? [] : [element('small', {}, ' no news')])),
+          element(
+            'span',
+            {},
+            element('small', {}, 'from '),
+            name,
+            ...(isHeard ? [] : [element('small', {}, ' no news')]),
+          ),
         ),
       ),
       element('th', { scope: 'col', class: 'wide' }, 'Problem'),
@@ -87,7 +93,7 @@ export class ReachView {
     section(
       'reach-groups',
       'Groups of monitors',
-      others.map((row) => rowOf(row, '#groups', [])),
+      others.map((row) => rowOf(row, writeState({ view: 'groups' }), [])),
     );
     section(
       'reach-cachegroups',

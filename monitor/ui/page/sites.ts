@@ -35,6 +35,10 @@ export function isSite(document: MonitorGroups | null, name: string) {
   return found?.site ?? (name === document?.site?.name && isWholeSite);
 }
 
+/** Returns `group tokyo` or `site tokyo`. The name alone may also be that of a cachegroup. */
+export const titleOf = (document: MonitorGroups | null, name: string): string =>
+  `${isSite(document, name) ? 'site' : 'group'} ${name}`;
+
 export const lostSitesOf = (document: MonitorGroups | null) =>
   (document?.groups ?? []).filter((group) => group.site && healthOf(group) === 'dead');
 
@@ -69,7 +73,7 @@ export function describeOtherSite({ site, failovers }: MonitorGroups, group: Mon
     return `${name} has taken over ${cachegroups.join(', ')}.`;
   });
   // Each URL shows its own error.
-  const isNewError = error !== null && !group.members.some((member) => member.error?.includes(error));
+  const isNewError = error !== null && !group.members.some((member) => member.error);
   const notes = [
     isNewError && (other.shortError ?? error),
     isLost && !silent && 'Its cachegroups have not been taken over.',
