@@ -70,11 +70,10 @@ async function freePorts(): Promise<(commands: string) => string> {
       .replace(/\b(800[12]|800\$n|8080|9900)\b/g, (port) => `${ports[port]}`);
 }
 
-/** Hides what differs between runs. Repeated requests count as a router, so the line on routers does too. */
+/** Hides what differs between runs. */
 const comparable = (output: string): string =>
   output
     .replace(/seen by \S+:/, 'seen by HOST:')
-    .replace(/^(No router|Routers) .*$/m, 'ROUTERS')
     .replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, 'TIME')
     .replace(/(?<=TIME +)>?(\d+[hms])+/g, 'DURATION')
     .replace(/ +/g, ' ');
