@@ -153,7 +153,10 @@ const outages = object({
     }),
     'The periods in which this monitor, or every monitor, had no verdicts for routers. Newest first.',
   ),
-  full: firstOf(fullPeriod, 'When cachegroups were nearly full: the 100 highest peaks, newest first.'),
+  full: firstOf(
+    fullPeriod,
+    'When cachegroups were at least nearly full: the latest 100 periods, those that end last first.',
+  ),
   historyFromMs: matches.historyFromMs,
   historyGaps: matches.historyGaps,
 });
@@ -279,7 +282,12 @@ export const pageRoutes: readonly RouteDescription[] = [
   page('/runbooks/', 'getRunbooks', 'The list of runbooks', 'text/html'),
   {
     ...page('/runbooks/{file}', 'getRunbook', 'The runbook of an alert', 'text/html'),
-    parameters: [inPath('file', "The alert's name with `.md`, such as `TrafficMonitorCutOff.md`.")],
+    parameters: [
+      inPath(
+        'file',
+        "An alert's name with `.md`, or a page of the manual, such as `operations-troubleshooting.md`.",
+      ),
+    ],
     errors: { 404: textError('There is no such runbook.') },
   },
 ];

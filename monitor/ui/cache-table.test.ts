@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheTableFields } from '../api/cache-routes.ts';
 import { conditionOf } from './page/cache-rows.ts';
-import { CacheIndex, CacheTable, countCaches, pick } from './page/cache-table.ts';
+import { CacheIndex, CacheTable, countCaches, pick, sinceOf } from './page/cache-table.ts';
 import { initialState } from './page/page-state.ts';
 import type { CacheFilter, CacheTableDocument, Condition } from './page/types.ts';
 
@@ -212,11 +212,47 @@ describe('an update of the table', () => {
 it('caches are counted by condition and by cachegroup', () => {
   const { all, numbers, cachegroups: groups, types } = countCaches(four.all);
   assert.equal(all, 4);
-  const rare = { disputed: 0, 'path-lost': 0, kept: 0, held: 0, errors: 0 };
+  const rare = { unconfirmed: 0, disputed: 0, 'path-lost': 0, kept: 0, held: 0, errors: 0 };
   assert.deepEqual(numbers, { down: 1, waiting: 1, out: 1, available: 1, ...rare });
-  assert.deepEqual(groups.get('london'), { all: 3, available: 1, down: 0 });
-  assert.deepEqual(groups.get('paris'), { all: 1, available: 0, down: 1 });
+  assert.deepEqual(groups.get('london'), { all: 3, available: 1, unconfirmed: 0, down: 0 });
+  assert.deepEqual(groups.get('paris'), { all: 1, available: 0, unconfirmed: 0, down: 1 });
   assert.deepEqual(types, ['EDGE', 'MID']);
+});
+
+describe('a table with trouble', () => {
+  const [since, troubleSince] = [1000, { timeMs: 9000, isLonger: false }];
+  const rows = [
+    { name: 'a-up', responseMs: 5 },
+    { name: 'b-drained', status: 'ADMIN_DOWN', state: 'down', responseMs: 20 },
+    { name: 'c-path-lost', upFrom: 'amer', troubleSince, responseMs: 1400 },
+    { name: 'd-unconfirmed', isUnconfirmed: true, troubleSince },
+    { name: 'e-down', state: 'down', isUnconfirmed: true },
+  ].map(
+    (row): Record<string, unknown> => ({ status: 'REPORTED', state: 'available', sinceMs: since, ...row }),
+  );
+  const table = new CacheTable();
+  const fields = [...cacheTableFields];
+  table.update({ ...document(), rows: rows.map((row) => fields.map((field) => row[field] ?? null)) }, 0);
+
+  it('has a drained cache below those with trouble', () =>
+    assert.deepEqual(names(table, {}), ['e-down', 'd-unconfirmed', 'c-path-lost', 'b-drained', 'a-up']));
+
+  it('does not count an unconfirmed cache as up', () => {
+    assert.deepEqual(names(table, { condition: 'available' }), ['c-path-lost', 'a-up']);
+    assert.partialDeepStrictEqual(countCaches(table.all).numbers, { available: 2, unconfirmed: 1, down: 1 });
+  });
+
+  it('dates an available cache with trouble by the start of that', () =>
+    assert.deepEqual(
+      table.all.map((cache) => sinceOf(cache)?.timeMs),
+      [since, since, 9000, 9000, since],
+    ));
+
+  it('sorts by response time, with the caches that do not answer last', () =>
+    assert.equal(
+      names(table, { sort: 'healthMs', descending: true }).join(' '),
+      'c-path-lost b-drained a-up d-unconfirmed e-down',
+    ));
 });
 
 describe('a search with the index', () => {

@@ -108,7 +108,7 @@ describe('the capacity tile', () => {
           capacityKbps: 0,
           availableCapacityKbps: 0,
         },
-        caches: { ...loadOf(caches), all: caches.length, outOfService: 0, unpolled: 0 },
+        caches: { ...loadOf(caches), all: caches.length, up: 0, outOfService: 0, unpolled: 0 },
       });
       assert.equal(`${level}|${total}|${problem}`, expected);
     });

@@ -17,9 +17,18 @@ import {
 } from './page/page-state.ts';
 
 describe('the fragment of the URL', () => {
+  it('has a past moment in a form that people can read and type', () => {
+    assert.equal(writeState({ view: 'map', at: '2026-12-29T03:00:05' }), '#map?at=2026-12-29T03:00:05');
+    for (const at of ['2026-12-29T03:00', '2026-12-29T03:00:00Z', '2026-12-29T03%3A00%3A00'])
+      assert.equal(readState(`#map?at=${at}`).at, '2026-12-29T03:00:00');
+    for (const at of ['yesterday', '2026-02-30T03:00', '2026-12-29T03:00:60', '1969-12-31T23:59'])
+      assert.equal(readState(`#map?at=${at}`).at, '');
+  });
+
   it('has all that the page shows', async () => {
     const state = fc.record({
       view: fc.constantFrom(...views),
+      at: fc.constantFrom('', '2026-12-29T03:00:05'),
       text: fc.string(),
       cachegroup: fc.string(),
       type: fc.string(),

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachesTile } from './page/caches-tile.ts';
+import { failedPollsText, refusalText } from './page/overview.ts';
 import type { MonitorGroups, Overview } from './page/types.ts';
 import { type CdnFacts, shownParts } from './page/unused-parts.ts';
 
-const caches = { all: 3, available: 3, down: 0, outOfService: 0, unpolled: 0 };
+const caches = { all: 3, available: 3, up: 3, down: 0, outOfService: 0, unpolled: 0 };
 const none = { count: 0, first: [] };
 const usage = {
   kbps: 0,
@@ -39,10 +40,16 @@ describe('the first tile', () => {
     ['the time of catching up', { closedBecause: 'caches answer again' }, 'warn ? of 3 no verdicts'],
     [
       'a start',
-      { closedBecause: 'starting', caches: { ...caches, available: 1, unpolled: 2 } },
+      { closedBecause: 'starting', caches: { ...caches, available: 1, up: 1, unpolled: 2 } },
+      'warn ? of 3 no verdicts',
+    ],
+    [
+      'new caches',
+      { caches: { ...caches, available: 1, up: 1, unpolled: 2 } },
       'warn 1 of 3 none known down',
     ],
-    ['last states', { unconfirmed: 1 }, 'warn 3 of 3 none known down'],
+    ['last states', { caches: { ...caches, up: 2 } }, 'warn 2 of 3 none known down'],
+    ['a cut-off monitor', { refusal: { code: 'cut-off', reason: '' } }, 'bad ? of 3 no verdicts'],
     ['no snapshot', { snapshot: null }, 'bad – of – no configuration'],
   ];
   for (const [what, changes, shown] of cases)
@@ -50,6 +57,15 @@ describe('the first tile', () => {
       const { level, available, all, headline } = cachesTile({ ...healthy, ...changes });
       assert.equal(`${level} ${available} of ${all} ${headline}`, shown);
     });
+});
+
+it('the notices suspect this monitor only while no other one is known to fail too', () => {
+  const alone = { ...healthy, closedBecause: 'its own network may be down', failedPolls: 'refused' };
+  const textOf = (overview: Overview) => `${failedPollsText(overview)} ${refusalText(overview)}`;
+  assert.match(textOf(alone), /this monitor cannot reach them.*its own network/);
+  const together = textOf({ ...alone, othersFailing: ['amer', 'apac'] });
+  assert.match(together, /^Total outage: .*amer.*apac/);
+  assert.doesNotMatch(together, /cannot reach them|another host|own network/);
 });
 
 describe('a lone monitor with a CDN file of liveness checks', () => {

@@ -99,8 +99,9 @@ export async function startWithStoredDay(t: TestContext) {
     file,
     `name: my-cdn\nprofiles:\n  default:\n${profile}cachegroups:\n  london:\n    caches:\n${caches.join('')}`,
   );
-  await writeHistoryFile(join(folder, 'tmconfig.backup.history'), Readable.from(storedLines(Date.now())));
+  const nowMs = Date.now();
+  await writeHistoryFile(join(folder, 'tmconfig.backup.history'), Readable.from(storedLines(nowMs)));
   const monitor = new MonitorChild(t, ['--cdn', file, '--data', folder, '--listen', '127.0.0.1:0']);
   await until('the history is read', () => monitor.stdout.includes('read the history in'), 180_000);
-  return { url: /the web UI is at (\S+)/.exec(monitor.stdout)?.[1] ?? '' };
+  return { url: /the web UI is at (\S+)/.exec(monitor.stdout)?.[1] ?? '', fromMs: firstHourOfDay(nowMs) };
 }

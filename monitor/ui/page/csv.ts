@@ -6,6 +6,7 @@ import { survivalOf, useOf, useOfCache } from './capacity.ts';
 import { element } from './dom.ts';
 import { visible } from './format.ts';
 import { healthOf, stateOf } from './groups.ts';
+import { routersText } from './groups-facts.ts';
 import { cachesUp, conditionOfService } from './services-view.ts';
 import type {
   Cache,
@@ -120,6 +121,9 @@ export const memberColumns: Columns<{ group: MonitorGroup; member: GroupMember }
   group: ({ group }) => group.name,
   'group state': ({ group }) => healthOf(group),
   'group since (UTC)': ({ group }) => csvTime(group.since?.timeMs),
+  routers: ({ member }) => routersText(member.facts),
+  snapshot: ({ member: { facts } }) => (facts?.isCurrent ? facts.snapshot?.id : null),
+  version: ({ member: { facts } }) => (facts?.isCurrent ? facts.version : null),
 };
 
 export const changeColumns: Columns<Change> = {

@@ -29,7 +29,7 @@ export function failedPollsText(overview: Overview): string {
   const { failedPolls, othersFailing } = overview;
   if (failedPolls == null) return '';
   return isTotalOutage(overview)
-    ? `Total outage: no cache works for ${listOf(othersFailing)} or this monitor, whose polls get: ${failedPolls}. Check the caches and what they share, such as a firewall rule or the health URL.`
+    ? `Total outage: no cache works for this monitor or for ${listOf(othersFailing)}. Polls here get: ${failedPolls}. Check the caches and what they share, such as a firewall rule or the health URL.`
     : `All polls of this monitor fail: ${failedPolls}. Either these caches are all down, or this monitor cannot reach them. Try one from another host.`;
 }
 

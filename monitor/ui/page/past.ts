@@ -1,7 +1,6 @@
 /** Interprets `/api/moment`: the tiles, notices and groups of a past moment. */
 
 import { bitRate, count, listOf, moment, percent } from './format.ts';
-import { withPeriod } from './reasons.ts';
 import type { GroupMember, Moment, MonitorGroups, PageState, ViewName } from './types.ts';
 
 export interface PastTile {
@@ -34,16 +33,13 @@ export function pastTiles(past: Moment): PastTile[] {
       : coverage === 'recorded'
         ? ({ figure: 'served', text: 'they could get states', level: 'good' } as const)
         : NOT_RECORDED;
-  const tiles: PastTile[] = [
+  return [
     { id: 'caches', name: 'Caches available', link: { condition: 'down' }, ...cachesOf(past) },
     { id: 'bandwidth', name: 'Sending', link: { view: 'cachegroups' }, ...trafficOf(past) },
     { id: 'services', name: 'Services down', link: { view: 'services' }, ...listTile(servicesDown) },
     { id: 'groups', name: 'Groups lost', link: { view: 'map' }, ...listTile(lostGroups) },
     { id: 'routers', name: 'Routers', link: { view: 'events', only: 'causes' }, ...routers },
   ];
-  return tiles.map((tile) =>
-    refusal !== null && tile.level === 'good' ? { ...tile, level: 'unknown' } : tile,
-  );
 }
 
 type Reading = Pick<PastTile, 'figure' | 'total' | 'text' | 'level'>;
@@ -89,14 +85,8 @@ export function pastNotices({ refusal, notes, fullCachegroups, atMs }: Moment) {
     (one) => `${one.cachegroup} ${period(one)} (peak ${percent(one.peakUse)} at ${time(one.peakMs)})`,
   );
   return [
-    {
-      isBad: true,
-      text: refusal
-        ? `Routers got no answer from ${refusal.monitor} ${period(refusal)}: ${withPeriod(refusal.reason)}`
-        : '',
-    },
+    { isBad: refusal !== null, text: notes.join(' ') },
     { isBad: false, text: full.length === 0 ? '' : `Near or over capacity: ${listOf(full)}.` },
-    { isBad: false, text: notes.join(' ') },
   ].filter(({ text }) => text !== '');
 }
 
@@ -117,7 +107,7 @@ export function viewNote(
     past?.coverage === 'recorded' ? ` ${label} then: ${names.join(', ') || 'none'}.` : '';
   const untilNow = 'This tab ignores the chosen time: it shows the history up to now.';
   const notes: Partial<Record<ViewName, string>> = {
-    caches: ds === '' ? '' : `These are the caches that serve ${ds} today.`,
+    caches: `Traffic and load are from the last sample before that time.${ds && ` These caches serve ${ds} today.`}`,
     map: isDistributed
       ? "Failovers and lost groups are of that time. Solid lines show today's assignment."
       : '',

@@ -5,7 +5,8 @@ import { FULL } from './capacity.ts';
 import { capacityTile, partialText, usePercent } from './capacity-texts.ts';
 import { byId, element, replaceChanged, setAttribute, setMeter, setText } from './dom.ts';
 import { bitRate, count, duration, plural } from './format.ts';
-import { healthOf, lossOf, lostPeersOf, peersOf, stateOf } from './groups.ts';
+import { healthOf, lossOf, lostPeersOf, monitorsOf, peersOf, refusingIn, stateOf } from './groups.ts';
+import { isRefusing } from './groups-facts.ts';
 import { setMonitorClock } from './monitor-api.ts';
 import type { NameSet } from './names.ts';
 import { failedPollsText, refusalIn, refusalText } from './overview.ts';
@@ -16,7 +17,11 @@ import type { ServiceCounts } from './services-view.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
 import { snapshotNotice, snapshotTile } from './snapshot-texts.ts';
 import { hasNoResults } from './status.ts';
-import type { MonitorGroups, Overview } from './types.ts';
+import type { MonitorGroup, MonitorGroups, Overview } from './types.ts';
+
+/** Returns true if no monitor of the group answers routers. */
+const refusesRouters = (group: MonitorGroup) =>
+  monitorsOf(group).length > 0 && monitorsOf(group).every(isRefusing);
 
 export class Summary {
   #overview: Overview | null = null;
@@ -74,13 +79,13 @@ export class Summary {
 
   #drawRouters(overview: Overview) {
     const { level, state, text, sentence } = routersTile(overview);
-    const isRefusing = refusalIn(overview) !== null;
-    setText(byId('routers-state'), isRefusing ? 'refused' : state);
-    setText(byId('routers-text'), isRefusing ? 'they get 503 here' : text);
+    const isRefused = refusalIn(overview) !== null;
+    setText(byId('routers-state'), isRefused ? 'refused' : state);
+    setText(byId('routers-text'), isRefused ? 'they get 503 here' : text);
     setAttribute(byId('tile-routers'), 'title', sentence);
     setText(byId('about-routers'), sentence);
     byId('routers-runbook').hidden = level === 'good';
-    this.#setLevel('tile-routers', isRefusing ? 'bad' : level);
+    this.#setLevel('tile-routers', isRefused ? 'bad' : level);
   }
 
   #drawCapacity(overview: Overview, cachegroups: NameSet) {
@@ -88,7 +93,8 @@ export class Summary {
     const { level, use, total, problem } = capacityTile(overview, cachegroups);
     const unmeasured = usage?.unmeasured ?? 0;
     setText(byId('bandwidth-name'), unmeasured > 0 ? 'Sending (partial)' : 'Sending');
-    setText(byId('bandwidth'), bitRate(snapshot === null ? null : (usage?.kbps ?? overview.bandwidthKbps)));
+    const isUnknown = snapshot === null || (unmeasured > 0 && usage?.kbps === 0);
+    setText(byId('bandwidth'), bitRate(isUnknown ? null : (usage?.kbps ?? overview.bandwidthKbps)));
     setText(byId('capacity'), total);
     setText(byId('capacity-problem'), snapshot === null ? NO_CONFIGURATION : problem);
     setMeter(byId('bandwidth-meter'), use);
@@ -182,7 +188,9 @@ export class Summary {
     const { handovers } = groups;
     const lostSites = lostSitesOf(groups).length;
     const dead = groups.groups.filter((group) => !group.site && healthOf(group) === 'dead');
+    const refusing = refusingIn(groups).length;
     const troubles = [
+      refusing > 0 ? `${plural(refusing, 'monitor')} refusing routers` : '',
       dead.length > 0 ? `${dead.length} ${lossOf(dead.flatMap(({ members }) => members))}` : '',
       lostSites > 0 ? `${plural(lostSites, 'site')} lost` : '',
       partly > 0 ? `${partly} partly live` : '',
@@ -191,13 +199,13 @@ export class Summary {
     // A computed assignment has revision 0.
     const fine = groups.revision ? `revision ${groups.revision}` : 'none lost';
     setText(byId('groups-text'), troubles.join(' · ') || fine);
-    this.#setLevel('tile-groups', live < healths.length ? 'bad' : partly > 0 ? 'warn' : 'good');
+    const isBad = live < healths.length || groups.groups.some(refusesRouters);
+    this.#setLevel('tile-groups', isBad ? 'bad' : partly + refusing > 0 ? 'warn' : 'good');
   }
 
   #showNotices(overview: Overview) {
     const { snapshot, usingDummyTO, isTrafficOpsReachable, trafficOpsError } = overview;
     const refusal = refusalIn(overview);
-    document.body.toggleAttribute('data-refusing', refusal !== null);
     byId('notice-unconfigured').hidden = snapshot !== null;
     setText(
       byId('notice-unconfigured'),
