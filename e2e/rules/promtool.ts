@@ -1,5 +1,8 @@
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 
 const PROGRAM = '/usr/bin/promtool';
 
@@ -15,4 +18,14 @@ export function promtool(
 ): { readonly status: number | null; readonly output: string } {
   const { status, stdout, stderr } = spawnSync(PROGRAM, args, { input, timeout: 60_000 });
   return { status, output: `${stdout}${stderr}` };
+}
+
+/** Asserts that `promtool test rules` passes for a file with this content. */
+export function assertUnitTest(content: object): void {
+  using folder = fs.mkdtempDisposableSync(path.join(tmpdir(), 'promtool-'));
+  const file = path.join(folder.path, 'test.yaml');
+  // JSON is YAML.
+  fs.writeFileSync(file, JSON.stringify(content));
+  const { status, output } = promtool(['test', 'rules', file]);
+  assert.equal(status, 0, output);
 }

@@ -142,6 +142,37 @@ describe('a dashboard', () => {
   }
 });
 
+describe('every alert and panel', () => {
+  const queries = [
+    ...readAlerts().map(({ alert, expr }) => ({ name: alert, expr })),
+    ...filesIn(DASHBOARDS_DIRECTORY, '.json')
+      .flatMap(readDashboardQueries)
+      .map(({ panel, expr }) => ({ name: panel, expr })),
+  ];
+  const namesOf = (matches: (expr: string) => boolean): string[] =>
+    queries.filter(({ expr }) => matches(expr)).map(({ name }) => name);
+
+  it('decides in the same way whether a monitor answers routers', () => {
+    const definition = '(tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1)';
+    const others = namesOf((expr) =>
+      /tm_answers_routers|tm_gate_open|tm_ready(?!\[)/.test(
+        expr.replace(/\{.*?\}/g, '').replaceAll(definition, ''),
+      ),
+    );
+    // These say why a monitor refuses routers.
+    assert.deepEqual(others, ['TrafficMonitorGateClosed', 'Which monitors serve?']);
+  });
+
+  it('leaves out the caches of /api/targets, which have the label cdn too', () => {
+    const shared = /\b(up|(process|nodejs)_\w+)\b(?!\{[^}]*cache="")/;
+    const onlyOurs = /on \(namespace, instance\) \w*\(?(tm_build_info|tm_operator_watched_objects)/;
+    assert.deepEqual(
+      namesOf((expr) => shared.test(expr) && !onlyOurs.test(expr)),
+      [],
+    );
+  });
+});
+
 describe('the target labels of the chart', () => {
   const template = fs.readFileSync(path.join(RULES_DIRECTORY, '..', 'templates', 'metrics.yaml'), 'utf8');
   const targetLabels = [...template.matchAll(/targetLabel: (\w+)/g)].map(([, label = '']) => label);

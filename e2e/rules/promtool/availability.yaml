@@ -28,9 +28,9 @@ tests:
         values: "4x3 0x27"
       - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="rome"}
         values: "0x30"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x30" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "0x3 1x27" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x30" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x30" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "0x3 1x27" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "0x30" }
     alert_rule_test:
       - { eval_time: 3m, alertname: TrafficMonitorCachegroupDown, exp_alerts: [] }
       - eval_time: 6m
@@ -61,9 +61,9 @@ tests:
         values: "10x40"
       - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-3", cachegroup="paris"}
         values: "0x40"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x40" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x40" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "0x40" }
     alert_rule_test:
       - { eval_time: 5m, alertname: TrafficMonitorCachegroupDegraded, exp_alerts: [] }
       - eval_time: 12m
@@ -85,7 +85,7 @@ tests:
         values: "4x5 2x15"
       - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "0x5 2x15"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
     alert_rule_test:
       - { eval_time: 5m, alertname: TrafficMonitorCachegroupDegraded, exp_alerts: [] }
       - eval_time: 12m
@@ -109,9 +109,9 @@ tests:
       # It has no snapshot, so it knows no delivery service: it must not count either.
       - series: tm_delivery_services_down{cdn="cdn1", instance="tm-3"}
         values: "0x20"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "0x2 1x18" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "0x2 1x18" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "0x20" }
     alert_rule_test:
       - { eval_time: 3m, alertname: TrafficMonitorDeliveryServicesDown, exp_alerts: [] }
       - eval_time: 6m
@@ -135,9 +135,9 @@ tests:
       # It is not ready, so routers do not see its verdicts.
       - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-3", cachegroup="paris"}
         values: "0x60"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x60" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x60" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x60" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x60" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x60" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "0x60" }
     alert_rule_test:
       - { eval_time: 9m, alertname: TrafficMonitorsDisagree, exp_alerts: [] }
       - { eval_time: 15m, alertname: TrafficMonitorsDisagree, exp_alerts: [] }
@@ -152,3 +152,58 @@ tests:
               runbook: docs/runbooks/TrafficMonitorsDisagree.md
               web_ui: "#caches?cachegroup=paris"
       - { eval_time: 40m, alertname: TrafficMonitorsDisagree, exp_alerts: [] }
+
+  - name: the last monitor that could check a cachegroup refuses routers for a while
+    interval: 1m
+    input_series:
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "4x20"
+      - series: tm_cachegroup_caches_unconfirmed{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "4x20"
+      # Half of the caches are confirmed.
+      - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="rome"}
+        values: "4x20"
+      - series: tm_cachegroup_caches_unconfirmed{cdn="cdn1", instance="tm-1", cachegroup="rome"}
+        values: "2x20"
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x5 0x5 1x8" }
+      - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+        values: "4x20"
+    alert_rule_test:
+      - { eval_time: 5m, alertname: TrafficMonitorCachegroupUnconfirmed, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: TrafficMonitorCachegroupUnconfirmed
+        exp_alerts:
+          - exp_labels: { severity: critical, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: No monitor can check cachegroup paris.
+              description: Routers of CDN cdn1 still send clients to 4 of its caches, which may be down.
+              runbook: docs/runbooks/TrafficMonitorCachegroupUnconfirmed.md
+              web_ui: "#caches?cachegroup=paris&state=unconfirmed"
+      - { eval_time: 15m, alertname: TrafficMonitorCachegroupUnconfirmed, exp_alerts: [] }
+
+  - name: an ONLINE cache does not let a monitor's last states hide dead caches
+    interval: 1m
+    input_series:
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x10" }
+      - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "4x10"
+      - series: tm_cachegroup_caches_unconfirmed{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "3x10"
+      - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "0x10"
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x10" }
+      - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+        values: "1x10"
+      - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+        values: "3x10"
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: TrafficMonitorCacheDown
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: A cache in cachegroup paris is down.
+              description: It is in service, but no monitor of CDN cdn1 has seen it available for five minutes.
+              runbook: docs/runbooks/TrafficMonitorCacheDown.md
+              web_ui: "#caches?cachegroup=paris&state=down"

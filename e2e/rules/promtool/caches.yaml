@@ -46,8 +46,8 @@ tests:
           series: 'tm_cachegroup_caches_available{cdn="cdn1", instance="tm-2", cachegroup="rome"}',
           values: "10x25",
         }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x25" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "0x25" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x25" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "0x25" }
     alert_rule_test:
       - { eval_time: 8m, alertname: TrafficMonitorManyCachesDown, exp_alerts: [] }
       - eval_time: 12m
@@ -89,7 +89,7 @@ tests:
           series: 'tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="rome"}',
           values: "0x10",
         }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "0x10" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "0x10" }
     alert_rule_test:
       - { eval_time: 10m, alertname: TrafficMonitorManyCachesDown, exp_alerts: [] }
 
@@ -144,8 +144,8 @@ tests:
           series: 'tm_cachegroup_caches_available{cdn="cdn1", instance="tm-2", cachegroup="rome"}',
           values: "10x10",
         }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x10" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x10" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x10" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x10" }
     alert_rule_test:
       - { eval_time: 10m, alertname: TrafficMonitorManyCachesDown, exp_alerts: [] }
 
@@ -176,7 +176,7 @@ tests:
           series: 'tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="rome"}',
           values: "10x10",
         }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x10" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x10" }
     alert_rule_test:
       - { eval_time: 10m, alertname: TrafficMonitorManyCachesDown, exp_alerts: [] }
 
@@ -207,7 +207,7 @@ tests:
           series: 'tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="rome"}',
           values: "90x10",
         }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x10" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x10" }
     alert_rule_test:
       - { eval_time: 10m, alertname: TrafficMonitorManyCachesDown, exp_alerts: [] }
 
@@ -238,7 +238,7 @@ tests:
           series: 'tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="rome"}',
           values: "3x10",
         }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x10" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x10" }
     alert_rule_test:
       - { eval_time: 10m, alertname: TrafficMonitorManyCachesDown, exp_alerts: [] }
 
@@ -253,9 +253,9 @@ tests:
       # Cut off: it must not raise one.
       - series: tm_flapping_cache_changes{cdn="cdn1", instance="tm-3", cachegroup="paris", cache="edge-2"}
         values: "9x25"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x25" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x5 0 1x18" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x25" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x25" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x5 0 1x18" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "0x25" }
     alert_rule_test:
       - { eval_time: 4m, alertname: TrafficMonitorCacheFlapping, exp_alerts: [] }
       - eval_time: 9m
@@ -279,7 +279,7 @@ tests:
   - name: one cache dies and returns, another is not named, and one monitor alone sees a third down
     interval: 1m
     input_series:
-      - series: tm_gate_open{cdn="cdn1", instance="tm-1"}
+      - series: tm_answers_routers{cdn="cdn1", instance="tm-1"}
         values: "1x20"
       - series: tm_down_cache{cdn="cdn1", instance="tm-1", cachegroup="oslo", cache="edge-1"}
         values: "_ _ 1x9 stale"
@@ -289,7 +289,7 @@ tests:
         values: "0 0 1x9 0x8"
       - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="rome"}
         values: "1x20"
-      - series: tm_gate_open{cdn="cdn1", instance="tm-2"}
+      - series: tm_answers_routers{cdn="cdn1", instance="tm-2"}
         values: "1x20"
       - series: tm_down_cache{cdn="cdn1", instance="tm-2", cachegroup="oslo", cache="edge-1"}
         values: "_ _ 1x9 stale"
@@ -302,7 +302,7 @@ tests:
       - series: tm_down_cache{cdn="cdn1", instance="tm-1", cachegroup="rome", cache="edge-9"}
         values: "1x20"
       # It is starting, and must not hide the alert.
-      - series: tm_gate_open{cdn="cdn1", instance="tm-3"}
+      - series: tm_answers_routers{cdn="cdn1", instance="tm-3"}
         values: "0x20"
     alert_rule_test:
       - { eval_time: 6m, alertname: TrafficMonitorCacheDown, exp_alerts: [] }

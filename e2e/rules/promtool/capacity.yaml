@@ -33,10 +33,10 @@ tests:
         }
       - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-4", cachegroup="rome"}
         values: "1000x40"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x40" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x40" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x40" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-4"}', values: "1x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "0x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-4"}', values: "1x40" }
     alert_rule_test:
       - { eval_time: 9m, alertname: TrafficMonitorCachegroupNearlyFull, exp_alerts: [] }
       - eval_time: 19m
@@ -74,7 +74,7 @@ tests:
         values: "11550000+165000x30"
       - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "20000000x29 10000000"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x30" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x30" }
     alert_rule_test:
       - eval_time: 17m30s
         alertname: TrafficMonitorCachegroupNearlyFull
@@ -111,8 +111,8 @@ tests:
         }
       - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-2", cachegroup="a&b c"}
         values: "900x20"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x20" }
     alert_rule_test:
       - { eval_time: 9m, alertname: TrafficMonitorCachegroupNearlyFull, exp_alerts: [] }
       - { eval_time: 9m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }
@@ -139,8 +139,8 @@ tests:
         values: "600x7 stale _ 0 600x9"
       - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
         values: "1000x4 500x2 stale _ 500x10"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x7 0x2 1x9" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x7 0x2 1x9" }
     alert_rule_test:
       - { eval_time: 4m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }
       - eval_time: 10m
@@ -160,7 +160,7 @@ tests:
         values: "700 700 700 700 700 700 700 700 700"
       - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "1000 0 1000 0 1000 0 1000 0 1000"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x8" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x8" }
     alert_rule_test:
       - eval_time: 7m30s
         alertname: TrafficMonitorCachegroupFull
@@ -181,7 +181,7 @@ tests:
         }
       - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "0x20"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
     alert_rule_test:
       - { eval_time: 15m, alertname: TrafficMonitorCachegroupNearlyFull, exp_alerts: [] }
       - { eval_time: 15m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }

@@ -26,10 +26,10 @@ tests:
         }
       # Cut off, with the last verdicts from before.
       - { series: 'tm_delivery_services_down{cdn="cdn1", instance="tm-4"}', values: "0x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-4"}', values: "0x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "0x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-4"}', values: "0x20" }
     alert_rule_test:
       - { eval_time: 4m, alertname: TrafficMonitorDeliveryServicesDown, exp_alerts: [] }
       - eval_time: 6m
@@ -59,8 +59,8 @@ tests:
           values: "1x10",
         }
       - { series: 'tm_delivery_services_down{cdn="cdn1", instance="tm-2"}', values: "0x10" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x10" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x10" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x10" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x10" }
     alert_rule_test:
       - { eval_time: 8m, alertname: TrafficMonitorDeliveryServicesDown, exp_alerts: [] }
 
@@ -72,7 +72,7 @@ tests:
           series: 'tm_delivery_service_down{cdn="cdn1", instance="tm-1", delivery_service="images"}',
           values: "1x15",
         }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x15" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x15" }
     alert_rule_test:
       - eval_time: 7m
         alertname: TrafficMonitorDeliveryServicesDown
@@ -98,8 +98,8 @@ tests:
       - { series: 'tm_delivery_services_down{cdn="cdn1", instance="tm-2"}', values: "1x20" }
       - series: tm_delivery_service_down{cdn="cdn1", instance="tm-2", delivery_service="images"}
         values: "_x6 1x14"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x20" }
     alert_rule_test:
       - eval_time: 4m
         alertname: TrafficMonitorDeliveryServicesDown

@@ -145,6 +145,7 @@ tests:
   - name: all monitors of a group are gone, which fires one alert
     interval: 1m
     input_series:
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x40" }
       - { series: 'tm_operator_group_monitors{cdn="cdn1", group="apac", state="desired"}', values: "3x40" }
       - { series: 'tm_operator_group_monitors{cdn="cdn1", group="apac", state="live"}', values: "3x4 0x36" }
       - series: tm_operator_group_condition{cdn="cdn1", group="apac", type="Degraded", status="True"}
@@ -171,9 +172,9 @@ tests:
       - { series: 'tm_cachegroups_unassigned{cdn="cdn1", instance="tm-2"}', values: "0x4 1x10 0x20" }
       # It has no snapshot yet, so it knows no cachegroup.
       - { series: 'tm_cachegroups_unassigned{cdn="cdn1", instance="tm-3"}', values: "0x34" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x34" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x34" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x34" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x34" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x34" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "0x34" }
       - { series: 'tm_operator_coverage_gaps{cdn="cdn1", instance="op-1"}', values: "0x34" }
     alert_rule_test:
       - { eval_time: 8m, alertname: TrafficMonitorCachegroupsUnassigned, exp_alerts: [] }
@@ -196,6 +197,9 @@ tests:
   - name: two monitors cannot reach a group, then it recovers
     interval: 1m
     input_series:
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x24" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x24" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "1x24" }
       - { series: 'tm_group_reachable{cdn="cdn1", instance="tm-1", group="apac"}', values: "1x4 0x10 1x10" }
       - { series: 'tm_group_reachable{cdn="cdn1", instance="tm-2", group="apac"}', values: "1x4 0x10 1x10" }
       - { series: 'tm_group_reachable{cdn="cdn1", instance="tm-3", group="apac"}', values: "1x24" }
@@ -215,6 +219,8 @@ tests:
   - name: a group loses the path to a cachegroup that two others reach in turn
     interval: 1m
     input_series:
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x40" }
       - {
           series: 'tm_monitor_info{cdn="cdn1", instance="tm-1", group="emea", mode="distributed"}',
           values: "1x40",
@@ -251,6 +257,8 @@ tests:
   - name: only one group reaches a cachegroup; one monitor restarts meanwhile, and another cachegroup recovers early
     interval: 1m
     input_series:
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x30" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x30" }
       - series: tm_cachegroup_without_backup{cdn="cdn1", instance="tm-1", group="emea", cachegroup="paris"}
         values: "1x8 stale _x2 1x13 stale"
       - series: tm_cachegroup_without_backup{cdn="cdn1", instance="tm-2", group="emea", cachegroup="paris"}

@@ -6,20 +6,21 @@ tests:
     interval: 1m
     input_series:
       - { series: 'tm_ready{cdn="cdn1", instance="tm-1"}', values: "1x5 stale _x20 1x30" }
-      - { series: 'tm_quorum{cdn="cdn1", instance="tm-1"}', values: "1x5 stale _x20 1x30" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x5 stale _x20 1x30" }
       - { series: 'tm_ready{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
-      - { series: 'tm_quorum{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
-      # They are live, but one is not ready, one has no quorum and one is cut off: none serves.
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
+      # Monitors before 0.5.0. One is not ready, one has no quorum and one is cut off: none serves.
       - { series: 'tm_ready{cdn="cdn2", instance="tm-3"}', values: "1x10 0x17 1x30" }
+      - { series: 'tm_gate_open{cdn="cdn2", instance="tm-3"}', values: "1x10 0x17 1x30" }
       - { series: 'tm_quorum{cdn="cdn2", instance="tm-3"}', values: "1x60" }
-      - { series: 'tm_ready{cdn="cdn2", instance="tm-4"}', values: "1x60" }
+      - { series: 'tm_gate_open{cdn="cdn2", instance="tm-4"}', values: "1x60" }
       - { series: 'tm_quorum{cdn="cdn2", instance="tm-4"}', values: "1x10 0x50" }
-      - { series: 'tm_ready{cdn="cdn2", instance="tm-6"}', values: "1x60" }
+      - { series: 'tm_gate_open{cdn="cdn2", instance="tm-6"}', values: "1x60" }
       - { series: 'tm_quorum{cdn="cdn2", instance="tm-6"}', values: "1x60" }
       - { series: 'tm_cut_off{cdn="cdn2", instance="tm-6"}', values: "0x10 1x50" }
       # This CDN is healthy all the time.
       - { series: 'tm_ready{cdn="cdn3", instance="tm-5"}', values: "1x60" }
-      - { series: 'tm_quorum{cdn="cdn3", instance="tm-5"}', values: "1x60" }
+      - { series: 'tm_answers_routers{cdn="cdn3", instance="tm-5"}', values: "1x60" }
     alert_rule_test:
       - { eval_time: 10m, alertname: TrafficMonitorsDown, exp_alerts: [] }
       - eval_time: 20m
@@ -47,11 +48,11 @@ tests:
           values: "1x5 stale _x20 1x10",
         }
       - {
-          series: 'tm_quorum{namespace="live", cdn="cdn1", instance="tm-emea-0"}',
+          series: 'tm_answers_routers{namespace="live", cdn="cdn1", instance="tm-emea-0"}',
           values: "1x5 stale _x20 1x10",
         }
       - { series: 'tm_ready{namespace="trial", cdn="cdn1", instance="tm-emea-0"}', values: "1x40" }
-      - { series: 'tm_quorum{namespace="trial", cdn="cdn1", instance="tm-emea-0"}', values: "1x40" }
+      - { series: 'tm_answers_routers{namespace="trial", cdn="cdn1", instance="tm-emea-0"}', values: "1x40" }
     alert_rule_test:
       - { eval_time: 5m, alertname: TrafficMonitorsDown, exp_alerts: [] }
       - eval_time: 15m
@@ -68,7 +69,7 @@ tests:
     interval: 15s
     input_series:
       - { series: 'tm_ready{cdn="cdn1", instance="tm-1"}', values: "1x20 0 stale _x2 0x1 1x40" }
-      - { series: 'tm_quorum{cdn="cdn1", instance="tm-1"}', values: "1x21 stale _x2 1x42" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x21 stale _x2 0x1 1x40" }
     alert_rule_test:
       - { eval_time: 5m30s, alertname: TrafficMonitorsDown, exp_alerts: [] }
       - { eval_time: 6m, alertname: TrafficMonitorsDown, exp_alerts: [] }
@@ -79,12 +80,12 @@ tests:
   - name: routers stop reaching the monitors, then reach them again
     interval: 1m
     input_series:
-      - { series: 'tm_ready{cdn="cdn1", instance="tm-1"}', values: "1x90" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x90" }
       - {
           series: 'tm_requests_total{cdn="cdn1", instance="tm-1", route="/publish/CrStates", code="200"}',
           values: "0+120x30 3600x30 3720+120x30",
         }
-      - { series: 'tm_ready{cdn="cdn1", instance="tm-2"}', values: "1x90" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x90" }
       - {
           series: 'tm_requests_total{cdn="cdn1", instance="tm-2", route="/publish/CrStates", code="200"}',
           values: "0+120x28 3360x32 3480+120x30",
@@ -93,13 +94,13 @@ tests:
       - series: tm_requests_total{cdn="cdn1", instance="tm-1", route="/publish/CrStates?", code="200"}
         values: "0+60x90"
       # No router uses these yet; there are only occasional manual requests.
-      - { series: 'tm_ready{cdn="cdn2", instance="tm-3"}', values: "1x90" }
+      - { series: 'tm_answers_routers{cdn="cdn2", instance="tm-3"}', values: "1x90" }
       - {
           series: 'tm_requests_total{cdn="cdn2", instance="tm-3", route="/publish/CrStates", code="200"}',
           values: "0x20 3x70",
         }
       # None serves: that is another alert.
-      - { series: 'tm_ready{cdn="cdn3", instance="tm-4"}', values: "1x30 0x60" }
+      - { series: 'tm_answers_routers{cdn="cdn3", instance="tm-4"}', values: "1x30 0x60" }
       - {
           series: 'tm_requests_total{cdn="cdn3", instance="tm-4", route="/publish/CrStates", code="200"}',
           values: "0+240x30 7200x60",
@@ -121,7 +122,7 @@ tests:
   - name: DNS servers stop asking, and resume
     interval: 1m
     input_series:
-      - series: tm_ready{cdn="cdn1", instance="tm-1"}
+      - series: tm_answers_routers{cdn="cdn1", instance="tm-1"}
         values: "1x90"
       - series: tm_requests_total{cdn="cdn1", instance="tm-1", route="/api/cache-health", code="200"}
         values: "0+120x20 2400x70"
@@ -414,3 +415,20 @@ tests:
               runbook: docs/runbooks/TrafficMonitorCertificateExpiring.md
               web_ui: "#groups"
       - { eval_time: 41m, alertname: TrafficMonitorCertificateExpiring, exp_alerts: [] }
+
+  - name: a disk is full for a while, and another only briefly
+    interval: 1m
+    input_series:
+      - { series: 'tm_disk_write_failing{cdn="cdn1", instance="tm-1"}', values: "0x2 1x14 0x5" }
+      - { series: 'tm_disk_write_failing{cdn="cdn1", instance="tm-2"}', values: "0x10 1x6 0x5" }
+    alert_rule_test:
+      - { eval_time: 10m, alertname: TrafficMonitorDiskWriteFailing, exp_alerts: [] }
+      - eval_time: 15m
+        alertname: TrafficMonitorDiskWriteFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
+            exp_annotations:
+              summary: tm-1 cannot write to its disk.
+              description: After a restart, it would have outdated backup files and a gap in its history.
+              runbook: docs/runbooks/TrafficMonitorDiskWriteFailing.md
+      - { eval_time: 20m, alertname: TrafficMonitorDiskWriteFailing, exp_alerts: [] }

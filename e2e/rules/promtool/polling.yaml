@@ -62,6 +62,9 @@ tests:
         values: "1x20 0x20"
       - series: tm_ip_family_lost{cdn="cdn1", monitor_group="apac", instance="tm-3", family="ipv4"}
         values: "0x7 1x2 0x30"
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x40" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-3"}', values: "1x40" }
     alert_rule_test:
       - { eval_time: 4m, alertname: TrafficMonitorIpFamilyLost, exp_alerts: [] }
       - eval_time: 10m

@@ -12,8 +12,8 @@ tests:
         values: "0.9x2 stale"
       - series: tm_outlier_cache_error_ratio{cdn="cdn1", instance="cut-off", cachegroup="rome", cache="old"}
         values: "0.9x60"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x60" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="cut-off"}', values: "0x60" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x60" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="cut-off"}', values: "0x60" }
     alert_rule_test:
       - { eval_time: 2m45s, alertname: TrafficMonitorCacheServesErrors, exp_alerts: [] }
       - eval_time: 3m
@@ -45,8 +45,8 @@ tests:
           series: 'tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="paris"}',
           values: "0x30",
         }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x30" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="cut-off"}', values: "0x30" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x30" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="cut-off"}', values: "0x30" }
     alert_rule_test:
       - { eval_time: 4m, alertname: TrafficMonitorCachegroupKeptAvailable, exp_alerts: [] }
       - eval_time: 6m
@@ -72,8 +72,8 @@ tests:
         values: "8x14 stale"
       - series: tm_cachegroup_caches_kept{cdn="cdn1", instance="tm-1", cachegroup="rome", scope="cdn"}
         values: "4x14 stale"
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x20" }
     alert_rule_test:
       - { eval_time: 1m, alertname: TrafficMonitorManyCachesKeptAvailable, exp_alerts: [] }
       - eval_time: 2m
@@ -100,7 +100,7 @@ tests:
       - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="all"}
         values: "38x20"
       - { series: 'tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="all"}', values: "2x20" }
-      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
     alert_rule_test:
       - { eval_time: 4m, alertname: TrafficMonitorManyCachesKeptAvailable, exp_alerts: [] }
       - { eval_time: 8m, alertname: TrafficMonitorManyCachesKeptAvailable, exp_alerts: *many }

@@ -8,6 +8,7 @@ tests:
   - name: a site is lost and returns; only the local group of the same name has the alert for groups
     interval: 1m
     input_series:
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x26" }
       - series: tm_site_reachable{cdn="cdn1", instance="tm-1", site="london", other_site="tokyo"}
         values: "1x4 0x10 1x10"
       - series: tm_site_reachable{cdn="cdn1", instance="tm-2", site="london", other_site="tokyo"}
@@ -147,7 +148,7 @@ tests:
     input_series:
       - series: tm_requests_total{cdn="cdn1", instance="tm-1", route="/publish/CrStates", code="200"}
         values: &requests "0+1000x5 5000x15 6000+1000x10"
-      - { series: 'tm_ready{cdn="cdn1", instance="tm-1"}', values: "1x32" }
+      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x32" }
       - { series: 'tm_site_listed{cdn="cdn1", instance="tm-1", site="london"}', values: "1x32" }
       - {
           series: 'tm_site_silent{cdn="cdn1", instance="tm-1", site="london", other_site="tokyo"}',
@@ -155,7 +156,7 @@ tests:
         }
       - series: tm_requests_total{cdn="cdn2", instance="tm-2", route="/publish/CrStates", code="200"}
         values: *requests
-      - { series: 'tm_ready{cdn="cdn2", instance="tm-2"}', values: "1x32" }
+      - { series: 'tm_answers_routers{cdn="cdn2", instance="tm-2"}', values: "1x32" }
       - { series: 'tm_site_listed{cdn="cdn2", instance="tm-2", site="london"}', values: "1x32" }
       - {
           series: 'tm_site_silent{cdn="cdn2", instance="tm-2", site="london", other_site="tokyo"}',

@@ -1,7 +1,9 @@
-# Alerts on caches. Every monitor reports the whole CDN, so an alert takes the best value of all serving monitors. A
-# monitor that has just started knows nothing, and one that is cut off has old verdicts: neither may raise or hide an
-# alert. If no monitor serves, TrafficMonitorsDown fires. Targets have the label cdn. Alerts are per namespace, because
-# a trial release of the same CDN in another namespace must not affect them.
+# Alerts on caches. Every monitor reports the whole CDN, so an alert takes the best value of the monitors that know:
+# - A monitor that refuses routers neither raises nor hides an alert. If all refuse, TrafficMonitorsDown fires. In all
+#   rule files, the part after `tm_answers_routers or` is for monitors before 0.5.0, which lack that metric.
+# - A monitor does not count for a cachegroup if most of its available caches are unconfirmed. If that leaves no
+#   monitor, TrafficMonitorCachegroupUnconfirmed fires.
+# Targets have the label cdn. Alerts are per namespace, so that a trial release of the same CDN does not affect them.
 groups:
   - name: traffic-monitor-availability
     rules:
@@ -9,9 +11,13 @@ groups:
       - alert: TrafficMonitorCachegroupDown
         expr: |
           max by (namespace, cdn, cachegroup) (
-            tm_cachegroup_caches_available and on (namespace, instance) tm_gate_open == 1
+            tm_cachegroup_caches_available
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) == 0 and min by (namespace, cdn, cachegroup) (
-            tm_cachegroup_caches_down and on (namespace, instance) tm_gate_open == 1
+            tm_cachegroup_caches_down
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) > 0
         for: 1m
         labels:
@@ -22,12 +28,33 @@ groups:
           runbook: docs/runbooks/TrafficMonitorCachegroupDown.md
           web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=down"
 
+      - alert: TrafficMonitorCachegroupUnconfirmed
+        expr: |
+          max by (namespace, cdn, cachegroup) (
+            tm_cachegroup_caches_unconfirmed
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+          ) unless on (namespace, cdn, cachegroup) (
+            tm_cachegroup_caches_available
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
+          )
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: No monitor can check cachegroup {{ $labels.cachegroup }}.
+          description: >-
+            Routers of CDN {{ $labels.cdn }} still send clients to {{ $value }} of its caches, which may be down.
+          runbook: docs/runbooks/TrafficMonitorCachegroupUnconfirmed.md
+          web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=unconfirmed"
+
       # Counts only caches in service: otherwise caches in maintenance would hide failures of the others.
       - alert: TrafficMonitorCachegroupDegraded
         expr: |
           min by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_down / (tm_cachegroup_caches_available + tm_cachegroup_caches_down)
-              and on (namespace, instance) tm_gate_open == 1
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) > 0.25
         for: 5m
         labels:
@@ -43,17 +70,18 @@ groups:
       # Catches failures that are spread so evenly that no cachegroup stands out. The minimums keep small CDNs quiet.
       - alert: TrafficMonitorManyCachesDown
         expr: |
-          min by (namespace, cdn) (
-            sum by (namespace, cdn, instance) (tm_cachegroup_caches_down)
-              / sum by (namespace, cdn, instance) (tm_cachegroup_caches_available + tm_cachegroup_caches_down)
-              and on (namespace, instance) tm_gate_open == 1
-          ) > 0.1 and min by (namespace, cdn) (
-            sum by (namespace, cdn, instance) (tm_cachegroup_caches_down)
-              and on (namespace, instance) tm_gate_open == 1
-          ) >= 5 and min by (namespace, cdn) (
-            sum by (namespace, cdn, instance) (tm_cachegroup_caches_down > bool 0)
-              and on (namespace, instance) tm_gate_open == 1
-          ) >= 3
+          (sum by (namespace, cdn) (min by (namespace, cdn, cachegroup) (
+            tm_cachegroup_caches_down
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
+          )) >= 5) / max by (namespace, cdn) (
+            sum by (namespace, cdn, instance) (tm_cachegroup_caches_available + tm_cachegroup_caches_down)
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+          ) > 0.1 and count by (namespace, cdn) (min by (namespace, cdn, cachegroup) (
+            tm_cachegroup_caches_down
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
+          ) > 0) >= 3
         for: 5m
         labels:
           severity: critical
@@ -68,10 +96,17 @@ groups:
       - alert: TrafficMonitorCacheDown
         expr: |
           count by (namespace, cdn, cachegroup, cache) (
-            tm_down_cache and on (namespace, instance) tm_gate_open == 1
-          ) >= on (namespace, cdn) group_left count by (namespace, cdn) (tm_gate_open == 1)
-          or on (namespace, cdn, cachegroup) min by (namespace, cdn, cachegroup) (
-            tm_cachegroup_caches_down and on (namespace, instance) tm_gate_open == 1
+            tm_down_cache
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
+          ) >= on (namespace, cdn, cachegroup) group_left count by (namespace, cdn, cachegroup) (
+            tm_cachegroup_caches_down
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
+          ) or on (namespace, cdn, cachegroup) min by (namespace, cdn, cachegroup) (
+            tm_cachegroup_caches_down
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) > 0
         for: 5m
         labels:
@@ -103,7 +138,8 @@ groups:
       - alert: TrafficMonitorCacheFlapping
         expr: |
           max by (namespace, cdn, cachegroup, cache) (
-            max_over_time(tm_flapping_cache_changes[5m]) and on (namespace, instance) tm_gate_open == 1
+            max_over_time(tm_flapping_cache_changes[5m])
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           )
         labels:
           severity: warning
@@ -122,18 +158,27 @@ groups:
         expr: |
           (
             count by (namespace, cdn, delivery_service) (
-              tm_delivery_service_down and on (namespace, instance) tm_gate_open == 1
+              tm_delivery_service_down
+              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
             ) >= on (namespace, cdn) group_left count by (namespace, cdn) (
-              group by (namespace, cdn, instance) (tm_delivery_service_down) and on (namespace, instance) tm_gate_open == 1
-            )
-            or min by (namespace, cdn) (tm_delivery_services_down and on (namespace, instance) tm_gate_open == 1) > 50
-            or min by (namespace, cdn) (tm_delivery_services_down and on (namespace, instance) tm_gate_open == 1)
-              and on (namespace, cdn) count_over_time((
-                tm_delivery_services_down > 0 and on (namespace, instance) tm_gate_open == 1
-                  unless on (namespace, instance) tm_delivery_service_down
-              )[3m:15s])
-          ) and on (namespace, cdn)
-            min by (namespace, cdn) (tm_delivery_services_down and on (namespace, instance) tm_gate_open == 1) > 0
+              group by (namespace, cdn, instance) (tm_delivery_service_down)
+              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            ) or min by (namespace, cdn) (
+              tm_delivery_services_down
+              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            ) > 50
+            or min by (namespace, cdn) (
+              tm_delivery_services_down
+              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            ) and on (namespace, cdn) count_over_time((
+              tm_delivery_services_down > 0
+              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+              unless on (namespace, instance) tm_delivery_service_down
+            )[3m:15s])
+          ) and on (namespace, cdn) min by (namespace, cdn) (
+            tm_delivery_services_down
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+          ) > 0
         for: 2m
         labels:
           severity: critical
@@ -149,9 +194,11 @@ groups:
       - alert: TrafficMonitorsDisagree
         expr: |
           max by (namespace, cdn, cachegroup) (
-            tm_cachegroup_caches_available and on (namespace, instance) tm_gate_open == 1
+            tm_cachegroup_caches_available
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           ) - min by (namespace, cdn, cachegroup) (
-            tm_cachegroup_caches_available and on (namespace, instance) tm_gate_open == 1
+            tm_cachegroup_caches_available
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           ) > 0
         for: 10m
         labels:

@@ -10,10 +10,10 @@ groups:
         expr: |
           sum by (namespace, cdn, cachegroup) (
             (avg_over_time(tm_cachegroup_traffic_kbps[2m]) or avg_over_time(tm_cachegroup_demand_kbps[2m]))
-              and on (namespace, instance) tm_gate_open == 1
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           ) / (sum by (namespace, cdn, cachegroup) (
             (avg_over_time(tm_cachegroup_traffic_limit_kbps[2m]) or avg_over_time(tm_cachegroup_usable_capacity_kbps[2m]))
-              and on (namespace, instance) tm_gate_open == 1
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           ) > 0) >= 0.8
         for: 5m
         labels:
@@ -30,10 +30,10 @@ groups:
         expr: |
           sum by (namespace, cdn, cachegroup) (
             (avg_over_time(tm_cachegroup_traffic_kbps[2m]) or avg_over_time(tm_cachegroup_demand_kbps[2m]))
-              and on (namespace, instance) tm_gate_open == 1
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           ) / (sum by (namespace, cdn, cachegroup) (
             (avg_over_time(tm_cachegroup_traffic_limit_kbps[2m]) or avg_over_time(tm_cachegroup_usable_capacity_kbps[2m]))
-              and on (namespace, instance) tm_gate_open == 1
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           ) > 0) >= 0.9
         for: 2m
         labels:

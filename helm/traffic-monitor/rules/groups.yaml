@@ -17,7 +17,11 @@ groups:
 
       # Monitors of a paused group have an older assignment. One assignment that names the cachegroup is enough.
       - alert: TrafficMonitorCachegroupsUnassigned
-        expr: min by (namespace, cdn) (tm_cachegroups_unassigned and on (namespace, instance) tm_gate_open == 1) > 0
+        expr: |
+          min by (namespace, cdn) (
+            tm_cachegroups_unassigned
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+          ) > 0
         for: 5m
         labels:
           severity: warning
@@ -116,7 +120,9 @@ groups:
       - alert: TrafficMonitorGroupUnreachable
         expr: |
           count by (namespace, cdn, group) (
-            tm_group_reachable == 0 unless on (namespace, instance, group) tm_group_is_site
+            tm_group_reachable == 0
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, instance, group) tm_group_is_site
           ) > 0
             unless max by (namespace, cdn, group) (tm_operator_group_monitors{state="live"}) == 0
         for: 5m
@@ -134,6 +140,7 @@ groups:
           max by (namespace, cdn, group, cachegroup) (
             sum without (up_from) (tm_cachegroup_caches_path_lost)
               * on (namespace, instance) group_left (group) tm_monitor_info
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           ) > 0
         for: 5m
         labels:
@@ -152,7 +159,11 @@ groups:
           web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=path-lost"
 
       - alert: TrafficMonitorNoBackupGroup
-        expr: max by (namespace, cdn, group, cachegroup) (tm_cachegroup_without_backup) == 1
+        expr: |
+          max by (namespace, cdn, group, cachegroup) (
+            tm_cachegroup_without_backup
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+          ) == 1
         for: 15m
         labels:
           severity: warning

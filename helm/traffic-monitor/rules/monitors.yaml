@@ -6,9 +6,7 @@ groups:
       - alert: TrafficMonitorsDown
         expr: |
           group by (namespace, cdn) (last_over_time(tm_ready[1d]))
-            unless group by (namespace, cdn) (
-              tm_ready == 1 and on (namespace, instance) tm_quorum == 1 unless on (namespace, instance) tm_cut_off == 1
-            )
+            unless on (namespace, cdn) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
         for: 2m
         labels:
           severity: critical
@@ -27,7 +25,7 @@ groups:
         expr: |
           sum by (namespace, cdn) (rate(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[5m])) < 0.1
             and sum by (namespace, cdn) (increase(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[1d])) > 3600
-            and max by (namespace, cdn) (tm_ready) == 1
+            and on (namespace, cdn) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
             unless on (namespace, cdn) (
               tm_site_silent unless on (namespace, cdn, other_site)
                 label_replace(tm_site_listed, "other_site", "$1", "site", "(.*)")
@@ -106,6 +104,16 @@ groups:
           description: Each start costs two polling intervals in which this monitor answers 503.
           runbook: docs/runbooks/TrafficMonitorRestarting.md
           web_ui: "#groups"
+
+      - alert: TrafficMonitorDiskWriteFailing
+        expr: tm_disk_write_failing == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot write to its disk."
+          description: After a restart, it would have outdated backup files and a gap in its history.
+          runbook: docs/runbooks/TrafficMonitorDiskWriteFailing.md
 
       # Keeps firing after the expiry.
       - alert: TrafficMonitorCertificateExpiring

@@ -34,7 +34,11 @@ groups:
           web_ui: "#caches?sort=healthMs&order=down"
 
       - alert: TrafficMonitorIpFamilyLost
-        expr: max by (namespace, cdn, monitor_group, family) (tm_ip_family_lost) == 1
+        expr: |
+          max by (namespace, cdn, monitor_group, family) (
+            tm_ip_family_lost
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+          ) == 1
         for: 5m
         labels:
           severity: warning

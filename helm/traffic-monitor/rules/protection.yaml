@@ -8,7 +8,8 @@ groups:
       - alert: TrafficMonitorCacheServesErrors
         expr: |
           max by (namespace, cdn, cachegroup, cache) (
-            max_over_time(tm_outlier_cache_error_ratio[2m]) and on (namespace, instance) tm_gate_open == 1
+            max_over_time(tm_outlier_cache_error_ratio[2m])
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           )
         for: 3m
         labels:
@@ -22,7 +23,8 @@ groups:
       - alert: TrafficMonitorCachegroupKeptAvailable
         expr: |
           max by (namespace, cdn, cachegroup) (
-            max_over_time(tm_cachegroup_caches_kept{scope="cachegroup"}[2m]) and on (namespace, instance) tm_gate_open == 1
+            max_over_time(tm_cachegroup_caches_kept{scope="cachegroup"}[2m])
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           )
         for: 5m
         labels:
@@ -40,15 +42,16 @@ groups:
       - alert: TrafficMonitorManyCachesKeptAvailable
         expr: |
           sum by (namespace, cdn) (max by (namespace, cdn, cachegroup) (
-            max_over_time(tm_cachegroup_caches_kept[1m]) and on (namespace, instance) tm_gate_open == 1
+            max_over_time(tm_cachegroup_caches_kept[1m])
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           )) and on (namespace, cdn) (
-            (max_over_time(tm_cachegroup_caches_kept{scope="cdn"}[1m]) and on (namespace, instance) tm_gate_open == 1)
-            or (
-              sum by (namespace, cdn, instance) (max_over_time(tm_cachegroup_caches_kept{scope="cachegroup"}[1m]))
+            (
+              max_over_time(tm_cachegroup_caches_kept{scope="cdn"}[1m])
+              or sum by (namespace, cdn, instance) (max_over_time(tm_cachegroup_caches_kept{scope="cachegroup"}[1m]))
                 / sum by (namespace, cdn, instance) (tm_cachegroup_caches_available + tm_cachegroup_caches_down) > 0.25
-              and count by (namespace, cdn, instance) (max_over_time(tm_cachegroup_caches_kept{scope="cachegroup"}[1m])) >= 3
-              and on (namespace, instance) tm_gate_open == 1
+                and count by (namespace, cdn, instance) (max_over_time(tm_cachegroup_caches_kept{scope="cachegroup"}[1m])) >= 3
             )
+            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
           )
         for: 2m
         labels:

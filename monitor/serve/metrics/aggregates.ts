@@ -11,6 +11,8 @@ import { ownCapacityKbps } from '../totals.ts';
 export interface CachegroupSums {
   caches: number;
   available: number;
+  /** A part of `available`. */
+  unconfirmed: number;
   down: number;
   /** Caches that any monitor polls: all except ONLINE ones. */
   polled: number;
@@ -30,6 +32,7 @@ export interface CachegroupSums {
 export function cachegroupSums(
   caches: readonly CacheState[],
   isAvailable: (cache: CacheState) => boolean,
+  isUnconfirmed: (cache: CacheState) => boolean,
   isOverridden: (cache: CacheState) => boolean,
   isDownOver: (cache: CacheState, family: Family) => boolean,
 ): ReadonlyMap<string, CachegroupSums> {
@@ -41,6 +44,7 @@ export function cachegroupSums(
       total = {
         caches: 0,
         available: 0,
+        unconfirmed: 0,
         down: 0,
         polled: 0,
         measured: 0,
@@ -54,8 +58,10 @@ export function cachegroupSums(
       sums.set(cachegroup, total);
     }
     total.caches++;
-    if (isAvailable(state)) total.available++;
-    else if (state.monitored.status === 'REPORTED') total.down++;
+    if (isAvailable(state)) {
+      total.available++;
+      if (isUnconfirmed(state)) total.unconfirmed++;
+    } else if (state.monitored.status === 'REPORTED') total.down++;
     if (state.monitored.status !== 'ONLINE') total.polled++;
     if (hasOwnVerdict(state)) total.measured++;
     if (isPolledLocally(state)) total.direct++;

@@ -13,6 +13,15 @@ const seriesOf = (name: MetricName, monitor: MonitorState): string[] =>
 const numbered = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}-${String(index).padStart(4, '0')}`);
 
+it('only available caches are unconfirmed, and a cachegroup without any has no series', () => {
+  const monitor = monitorOf([cacheServer('edge-1'), cacheServer('edge-2')], {
+    isAvailable: ({ monitored }) => monitored.name === 'edge-1',
+  }).readState();
+  const name = 'tm_cachegroup_caches_unconfirmed';
+  assert.deepEqual(seriesOf(name, monitor), []);
+  assert.deepEqual(seriesOf(name, { ...monitor, isUnconfirmed: () => true }), ['cg-1 1']);
+});
+
 describe('demand and usable capacity of a cachegroup', () => {
   /** Each cache sends 8000 kbps over a link of 10 Gbit/s. */
   function twoCaches(second: Parameters<typeof cacheServer>[1] = {}) {

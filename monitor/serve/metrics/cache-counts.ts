@@ -23,6 +23,8 @@ export interface CountedCaches {
   readonly caches: readonly CacheState[];
   /** Returns the verdict in CrStates. */
   readonly isAvailable: (cache: CacheState) => boolean;
+  /** Returns true if that verdict is only the last known one, as all are while routers get 503. */
+  readonly isUnconfirmed: (cache: CacheState) => boolean;
   readonly isFamilyDown: (cache: CacheState, family: Family) => boolean;
   /** Returns the IP family over which all available caches of this monitor are down. Default: none. */
   readonly lostFamily?: () => Family | null;
@@ -40,6 +42,7 @@ export function countCaches(monitor: CountedCaches) {
   const sumsOf = cachegroupSums(
     monitor.caches,
     monitor.isAvailable,
+    monitor.isUnconfirmed,
     monitor.isOverridden,
     monitor.isFamilyDown,
   );
@@ -71,6 +74,9 @@ export function countCaches(monitor: CountedCaches) {
   const values = {
     tm_cachegroup_caches: perCachegroup(({ caches }) => caches),
     tm_cachegroup_caches_available: perCachegroup(({ available }) => available),
+    tm_cachegroup_caches_unconfirmed: cachegroups.flatMap(([cachegroup, { unconfirmed }]) =>
+      unconfirmed === 0 ? [] : one(unconfirmed, { cachegroup }),
+    ),
     tm_cachegroup_caches_down: perCachegroup(({ down }) => down),
     tm_down_cache: down.named.flatMap((cache) => one(1, namesOf(cache))),
     tm_cachegroup_caches_path_lost: lostPaths.flatMap(({ cachegroup, upFrom, caches }) =>

@@ -28,6 +28,7 @@ const histogram = (help: string, ...labels: string[]): DeclaredMetric => ({
 export const METRICS = {
   tm_build_info: gauge('Always 1.', 'version', 'revision', 'node'),
   tm_monitor_info: gauge('Always 1. `mode` is legacy or distributed.', 'cdn', 'group', 'mode'),
+  tm_answers_routers: gauge('1 if routers get CrStates, 0 if they get 503.'),
   tm_gate_open: gauge('1 if the readiness gate is open.'),
   tm_ready: gauge('1 if /readyz succeeds.'),
   tm_errors_total: counter('`Error Count` of /publish/Stats. It omits Traffic Ops errors.'),
@@ -42,6 +43,10 @@ export const METRICS = {
 
   tm_cachegroup_caches: gauge('ONLINE, REPORTED and ADMIN_DOWN caches.', 'cachegroup'),
   tm_cachegroup_caches_available: gauge('Caches available in CrStates.', 'cachegroup'),
+  tm_cachegroup_caches_unconfirmed: gauge(
+    'Available caches with only a last known state. Absent if none.',
+    'cachegroup',
+  ),
   tm_cachegroup_caches_down: gauge('Unavailable REPORTED caches.', 'cachegroup'),
   tm_down_cache: gauge(
     `1 for each of the first ${MAX_NAMED_DOWN} unavailable REPORTED caches by name.`,

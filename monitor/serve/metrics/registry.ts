@@ -7,6 +7,7 @@ import type { PollCounters } from '../../poll/poll-counters.ts';
 import type { Reply } from '../http/reply.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import { marksOf } from '../protection-marks.ts';
+import { refusalOf } from '../refusal.ts';
 import type { Served } from '../served.ts';
 import { bandwidthKbps, sharedValues } from '../totals.ts';
 import { type CacheCounts, countCaches } from './cache-counts.ts';
@@ -123,17 +124,21 @@ export function monitorState(
   const { traffic } = statistics;
   const pollers: readonly PollerName[] = monitor.statPolling ? ['health', 'stat'] : ['health'];
   const nowMs = Date.now();
+  const answersRouters = refusalOf(served) === null;
   return {
     nowMs,
     identity,
     nodeVersion: process.version,
     cdn: trafficOps.cdn ?? ops.cdnName,
+    answersRouters,
     gateOpen: served.gateClosedReason() === null,
     ready,
     errors: served.errors(),
     events: served.events.revision,
     caches: states.sorted,
     isAvailable: ({ monitored }) => combined.get(monitored.name)?.isAvailable ?? false,
+    isUnconfirmed: ({ monitored: { name, status } }) =>
+      !answersRouters || (status === 'REPORTED' && served.groups?.isUnknown(name) === true),
     isFamilyDown: ({ monitored }, family) =>
       isFamilyDown(combined.get(monitored.name), family, monitor.cachePollingProtocol),
     lostFamily: () => lostFamily(states.sorted, combined, monitor.cachePollingProtocol),

@@ -49,6 +49,7 @@ export interface MonitorState extends CountedCaches {
   readonly nodeVersion: string;
   /** Empty until it is known. */
   readonly cdn: string;
+  readonly answersRouters: boolean;
   readonly gateOpen: boolean;
   readonly ready: boolean;
   readonly errors: number;
@@ -112,6 +113,7 @@ export function metricValues(monitor: MonitorState, counts = countCaches(monitor
       group: groups?.group ?? '',
       mode: groups === null ? 'legacy' : 'distributed',
     }),
+    tm_answers_routers: flag(monitor.answersRouters),
     tm_gate_open: flag(monitor.gateOpen),
     tm_ready: flag(monitor.ready),
     tm_errors_total: one(monitor.errors),
