@@ -1,31 +1,45 @@
+import { posix } from 'node:path';
 import { Marked } from 'marked';
+import { isServed, servedName } from './served-pages.ts';
 
-/** Replaces links that lead out of the runbooks folder with text, because other documents are not served. */
-export const withoutOutsideLinks = (markdown: string): string =>
-  markdown.replace(/\[([^\]]+)\]\(\.\.\/([^)#\s]+)[^)\s]*\)/g, (_, label: string, target: string) => {
-    const file = target.startsWith('../') ? target.slice('../'.length) : `docs/${target}`;
+/**
+ * Replaces pictures, and links to files that are not served, with text.
+ *
+ * @param page the path of the page in the project
+ */
+export const withoutOutsideLinks = (page: string, markdown: string): string =>
+  markdown.replace(/(!?)\[([^\]]+)\]\(([^)#:\s]+)(#[^)\s]*)?\)/g, (link, picture, label: string, target) => {
+    const file = posix.join(posix.dirname(page), target);
+    if (isServed(file)) return link;
+    if (picture) return label;
     return file.endsWith(label.replaceAll('`', '')) ? `\`${file}\`` : `${label} (\`${file}\`)`;
   });
 
-const RUNBOOK_FILE = /^[\w-]+\.md$/;
 const ALERT_NAME = /\bTrafficMonitor\w+/g;
 
 /**
- * Converts a runbook to HTML. Raw HTML stays text, and only links to other runbooks become links.
+ * Converts a page to HTML. Raw HTML stays text, and only links to served pages become links.
  *
+ * @param page the path of the page in the project
  * @param linked alerts whose names become links to their runbooks
  */
-export function runbookHtml(markdown: string, linked: ReadonlySet<string>): string {
+export function runbookHtml(page: string, markdown: string, linked: ReadonlySet<string>): string {
   const marked = new Marked({
-    gfm: false,
     // A tokenizer that returns undefined turns its syntax off.
-    tokenizer: { html: off, tag: off, autolink: off, def: off },
+    tokenizer: { html: off, tag: off, autolink: off, url: off, del: off, def: off },
     renderer: {
       image: ({ raw }) => escaped(raw),
+      heading({ depth, text, tokens }) {
+        if (depth === 1) return false;
+        return `<h${depth} id="${anchorOf(text)}">${this.parser.parseInline(tokens)}</h${depth}>\n`;
+      },
       link({ href, raw, tokens }) {
-        if (!RUNBOOK_FILE.test(href)) return escaped(raw);
+        const [target = '', anchor = ''] = href.split(/(?=#)/);
+        const file = posix.join(posix.dirname(page), target);
+        if (!href.startsWith('#') && !isServed(file)) return escaped(raw);
+        const url = href.startsWith('#') ? href : servedName(file) + anchor;
         // An alert name in the label must not become a link within the link.
-        return `<a href="${href}">${this.parser.parseInline(tokens).replace(/<\/?a\b[^>]*>/g, '')}</a>`;
+        return `<a href="${escaped(url)}">${this.parser.parseInline(tokens).replace(/<\/?a\b[^>]*>/g, '')}</a>`;
       },
       text(token) {
         if ('tokens' in token && token.tokens !== undefined) return false;
@@ -35,8 +49,16 @@ export function runbookHtml(markdown: string, linked: ReadonlySet<string>): stri
       },
     },
   });
-  return marked.parse(withoutOutsideLinks(markdown), { async: false }).trim();
+  const withoutComments = markdown.replace(/^<!--.*-->$/gm, '');
+  return marked.parse(withoutOutsideLinks(page, withoutComments), { async: false }).trim();
 }
+
+/** Returns the anchor that GitHub gives to a heading. */
+const anchorOf = (title: string): string =>
+  title
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}\s_-]/gu, '')
+    .replace(/\s/g, '-');
 
 const off = (): undefined => undefined;
 

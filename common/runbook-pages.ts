@@ -1,15 +1,13 @@
 import { createHash } from 'node:crypto';
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { projectFolder } from './program-info.ts';
-
-/** The runbooks folder, both in a clone and in the built programs. */
-export const RUNBOOKS_FOLDER = 'docs/runbooks';
+import { listServedPages, servedName } from './served-pages.ts';
 
 /** The path prefix of every runbook page. */
 export const RUNBOOKS_ROUTE = '/runbooks/';
 
-const INDEX = 'README';
+const INDEX = 'README.md';
 
 const STYLE = `
 :root { color-scheme: light dark; font: 1rem/1.5 system-ui, sans-serif; }
@@ -18,6 +16,10 @@ h1 { font-size: 1.5rem; }
 h2 { font-size: 1.2rem; }
 li, li p { margin: 0.4rem 0; }
 code { padding: 0 0.2em; border-radius: 0.2em; background: #8882; font-size: 0.9rem; }
+pre { padding: 0.5rem; overflow-x: auto; background: #8882; }
+pre code { padding: 0; background: none; }
+table { display: block; overflow-x: auto; border-collapse: collapse; overflow-wrap: normal; }
+th, td { padding: 0.3rem 0.5rem; border: 1px solid #8886; text-align: left; vertical-align: top; }
 `;
 
 /** Headers of every runbook page. The pages load nothing and run no script. */
@@ -34,46 +36,40 @@ export interface Runbook {
 }
 
 /**
- * Returns the runbooks, keyed by request path. Paths end in `.md`, as in the web view of a Git server, so one
- * form of `runbook_url` fits both.
+ * Returns the runbooks and the other pages of the manual, keyed by request path. Paths end in `.md`, as in the web
+ * view of a Git server, so one form of `runbook_url` fits both.
  *
  * @throws Error if the files cannot be read
  */
 export async function readRunbooks(): Promise<ReadonlyMap<string, Runbook>> {
-  const folder = path.join(projectFolder, RUNBOOKS_FOLDER);
-  const files = (await readdir(folder)).filter((file) => file.endsWith('.md')).sort();
-  const names = files.map((file) => path.basename(file, '.md'));
-  const alerts = names.filter((name) => name !== INDEX);
+  const files = await listServedPages(projectFolder);
+  const alerts = files.flatMap((file) => /(?<=\/runbooks\/)TrafficMonitor\w+/.exec(file) ?? []);
   const runbooks = new Map<string, Runbook>();
-  for (const name of names) {
-    const markdown = await readFile(path.join(folder, `${name}.md`), 'utf8');
+  for (const file of files) {
+    const name = servedName(file);
+    // A buffer takes half the memory of a string that has a character beyond Latin-1.
+    const markdown = await readFile(path.join(projectFolder, file));
     const runbook: Runbook = {
-      source: pageOf(name, markdown),
+      source: pageOf(name, markdown.toString()),
       async html() {
         const { runbookHtml } = await import('./runbook-html.ts');
-        return pageOf(name, runbookHtml(markdown, new Set(alerts.filter((alert) => alert !== name))));
+        const others = new Set(alerts.filter((alert) => `${alert}.md` !== name));
+        return pageOf(name, runbookHtml(file, markdown.toString(), others));
       },
     };
-    runbooks.set(`${RUNBOOKS_ROUTE}${name}.md`, runbook);
+    runbooks.set(RUNBOOKS_ROUTE + name, runbook);
     if (name === INDEX) runbooks.set(RUNBOOKS_ROUTE, runbook);
   }
   return runbooks;
-}
-
-/** Like `readRunbooks`, with every page converted to HTML. */
-export async function readRunbookPages(): Promise<ReadonlyMap<string, string>> {
-  const pages = new Map<string, string>();
-  for (const [route, runbook] of await readRunbooks()) pages.set(route, await runbook.html());
-  return pages;
 }
 
 const pageOf = (name: string, content: string): string => `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${name === INDEX ? 'Runbooks' : name} · Traffic Monitor</title>
+<title>${name === INDEX ? 'Runbooks' : path.basename(name, '.md')} · Traffic Monitor</title>
 <style>${STYLE}</style>
-${name === INDEX ? '' : `<nav><a href="${INDEX}.md">All runbooks</a></nav>`}
+${name === INDEX ? '' : `<nav><a href="${INDEX}">All runbooks</a></nav>`}
 <main>
 ${content}
 </main>

@@ -9,6 +9,7 @@ import { projectVersion } from '../scripts/release/version.ts';
 /** Name of both packages. */
 export const PACKAGE = 'traffic-monitor-ts';
 const HOME = `usr/libexec/${PACKAGE}`;
+const SHARED = `usr/share/${PACKAGE}`;
 
 /** Commands in `/usr/bin`. */
 const names = ['traffic-monitor', 'traffic-monitor-compare'] as const;
@@ -29,6 +30,10 @@ async function stage(staged: string): Promise<void> {
   const wanted = names.map((name) => commands[name]);
   await buildWithNode(home, wanted, path.join(home, 'node'));
   fs.copyFileSync(path.join(import.meta.dirname, '../CHANGELOG.md'), path.join(home, 'CHANGELOG.md'));
+  for (const folder of ['rules', 'dashboards']) {
+    const inChart = path.join(import.meta.dirname, '../helm/traffic-monitor', folder);
+    fs.cpSync(inChart, path.join(staged, SHARED, folder), { recursive: true });
+  }
   fs.cpSync(path.join(import.meta.dirname, 'files'), staged, { recursive: true });
   const launcher = fs.readFileSync(path.join(import.meta.dirname, 'launcher'), 'utf8');
   const programs = path.join(staged, 'usr/bin');

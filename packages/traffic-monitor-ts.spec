@@ -23,6 +23,7 @@ cp -a %{staged}/. %{buildroot}/
 %defattr(-,root,root,755)
 /usr/bin/traffic-monitor*
 /usr/libexec/%{name}
+/usr/share/%{name}
 /usr/lib/systemd/system/%{name}*.service
 
 %pre

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { RUNBOOKS_FOLDER } from '../common/runbook-pages.ts';
+import { MANUAL_FOLDER } from '../common/served-pages.ts';
 import { SCHEMAS_FOLDER } from '../monitor/serve/api-description.ts';
 import { podPrograms } from './image-files.ts';
 import { readProjectFile } from './project-files.ts';
@@ -21,7 +21,7 @@ test('.dockerignore keeps everything that the image is built from', () => {
     ...named.filter((name) => name !== '.'),
     ...folders,
     'common',
-    RUNBOOKS_FOLDER,
+    MANUAL_FOLDER,
     SCHEMAS_FOLDER,
     'LICENSE',
     'NOTICE',

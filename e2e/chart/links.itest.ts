@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import { readRunbookPages } from '../../common/runbook-pages.ts';
+import { readRunbooks } from '../../common/runbook-pages.ts';
 import type { KubeObject } from '../api/rest.ts';
 import { missingPromtool, promtool } from '../rules/promtool.ts';
 import { programSets } from '../tools/programs.ts';
@@ -89,7 +89,7 @@ const MONITORS_DOWN = {
 describe('the links of alerts and dashboards', { skip: missing ?? false }, () => {
   test('lead to a forwarded port by default, and alerts have the command for it', async (t) => {
     const objects = await render(t);
-    const served = await readRunbookPages();
+    const served = await readRunbooks();
     for (const { alert, annotations } of rulesIn(objects))
       assert.ok(served.has(new URL(annotations['runbook_url'] ?? '').pathname), alert);
     assert.ok(

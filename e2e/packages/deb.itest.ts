@@ -45,6 +45,9 @@ describe('the .deb on a server without a monitor', { skip: whyNoMachine() ?? fal
       settingsFile,
       rotation,
       program,
+      '/usr/share/traffic-monitor-ts/rules/availability.yaml',
+      '/usr/share/traffic-monitor-ts/dashboards/cdn-overview.json',
+      `${program}/docs/operations/troubleshooting.md`,
     ];
     assert.deepEqual((await server.run('stat', '--format=%U %a %n', ...files)).trim().split('\n'), [
       'traffic_monitor 755 /opt/traffic_monitor',
@@ -54,6 +57,9 @@ describe('the .deb on a server without a monitor', { skip: whyNoMachine() ?? fal
       'traffic_monitor 600 /opt/traffic_monitor/conf/traffic_monitor.cfg',
       'root 644 /etc/logrotate.d/traffic_monitor',
       'root 755 /usr/libexec/traffic-monitor-ts',
+      'root 644 /usr/share/traffic-monitor-ts/rules/availability.yaml',
+      'root 644 /usr/share/traffic-monitor-ts/dashboards/cdn-overview.json',
+      'root 644 /usr/libexec/traffic-monitor-ts/docs/operations/troubleshooting.md',
     ]);
     assert.equal(await server.propertyOf(service, 'ActiveState'), 'inactive');
     assert.equal(await server.propertyOf(service, 'UnitFileState'), 'disabled');

@@ -2,7 +2,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { answerHalfClosed } from '../../common/http/half-open.ts';
 import { messageOf } from '../../common/log.ts';
-import { RUNBOOK_HEADERS, RUNBOOKS_ROUTE, readRunbookPages } from '../../common/runbook-pages.ts';
+import { RUNBOOK_HEADERS, RUNBOOKS_ROUTE, readRunbooks } from '../../common/runbook-pages.ts';
 
 export interface OperatorServerOptions {
   /** Returns why `/readyz` fails, or null if ready. A standby is ready too, because it can take over. */
@@ -48,7 +48,7 @@ const HTML = 'text/html; charset=utf-8';
 const PROMETHEUS = 'text/plain; version=0.0.4; charset=utf-8';
 
 function listenerOf({ notReadyReason, metrics }: OperatorServerOptions): RequestListener {
-  let runbooks: ReturnType<typeof readRunbookPages> | null = null;
+  let runbooks: ReturnType<typeof readRunbooks> | null = null;
   return async (request, response) => {
     const reply = (status: number, text: string, type = PLAIN, headers = {}): void => {
       response.writeHead(status, { ...headers, 'content-type': type });
@@ -57,12 +57,10 @@ function listenerOf({ notReadyReason, metrics }: OperatorServerOptions): Request
     if (request.method !== 'GET' && request.method !== 'HEAD') return reply(405, 'Method Not Allowed\n');
     const [path = ''] = request.url?.split('?', 1) ?? [];
     if (path.startsWith(RUNBOOKS_ROUTE)) {
-      runbooks ??= readRunbookPages();
-      return runbooks.then(
-        (pages) => {
-          const page = pages.get(path);
-          return page === undefined ? reply(404, 'Not Found\n') : reply(200, page, HTML, RUNBOOK_HEADERS);
-        },
+      runbooks ??= readRunbooks();
+      const page = runbooks.then((pages) => pages.get(path)?.html());
+      return page.then(
+        (html) => (html === undefined ? reply(404, 'Not Found\n') : reply(200, html, HTML, RUNBOOK_HEADERS)),
         (error: unknown) => {
           runbooks = null;
           reply(500, `cannot read the runbooks: ${messageOf(error)}\n`);

@@ -7,12 +7,12 @@ import path from 'node:path';
 import { rolldown } from 'rolldown';
 import { BUILD_FILE, readBuildInfo } from '../../common/program-info.ts';
 import { withoutOutsideLinks } from '../../common/runbook-html.ts';
-import { RUNBOOKS_FOLDER } from '../../common/runbook-pages.ts';
+import { listServedPages } from '../../common/served-pages.ts';
 import { SCHEMAS_FOLDER } from '../../monitor/serve/api-description.ts';
 import { browserName, browserScript } from '../../monitor/serve/http/browser-script.ts';
 import { MAP_FILES, MAP_FOLDER, packageFolderOf, pathOf } from '../../monitor/serve/http/map-files.ts';
 import { builtInFiles } from '../../monitor/serve/http/static-pages.ts';
-import { projectRoot } from '../project-files.ts';
+import { projectRoot, readProjectFile } from '../project-files.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { licencesOf } from './licences.ts';
 import { oldestNodeMajor } from './node-versions.ts';
@@ -41,10 +41,9 @@ export async function build(
   await writeWebUi(target);
   fs.cpSync(path.join(projectRoot, SCHEMAS_FOLDER), path.join(target, SCHEMAS_FOLDER), { recursive: true });
   const write = (name: string, text: string): void => fs.writeFileSync(path.join(target, name), text);
-  fs.mkdirSync(path.join(target, RUNBOOKS_FOLDER), { recursive: true });
-  for (const name of fs.readdirSync(path.join(projectRoot, RUNBOOKS_FOLDER))) {
-    const runbook = path.join(RUNBOOKS_FOLDER, name);
-    write(runbook, withoutOutsideLinks(fs.readFileSync(path.join(projectRoot, runbook), 'utf8')));
+  for (const page of await listServedPages(projectRoot)) {
+    fs.mkdirSync(path.dirname(path.join(target, page)), { recursive: true });
+    write(page, withoutOutsideLinks(page, readProjectFile(page)));
   }
   for (const [name, program] of Object.entries(commands))
     if (wanted.includes(program)) write(`${name}.js`, commandFile(name, program));

@@ -83,6 +83,8 @@ describe('a release', { skip: missing ?? false }, () => {
     assert.ok(fs.existsSync(path.join(chart, 'docs/runbooks/TrafficMonitorCachegroupDown.md')));
     for (const unpacked of [chart, path.join(scratch, 'package')])
       assert.ok(fs.existsSync(path.join(unpacked, 'CHANGELOG.md')), unpacked);
+    for (const file of ['rules/availability.yaml', 'dashboards/cdn-overview.json'])
+      assert.ok(fs.existsSync(path.join(scratch, 'package/helm/traffic-monitor', file)), file);
   });
 
   test('has a chart that Helm can store', () => {

@@ -63,7 +63,7 @@ describe('the built-in web UI', () => {
     for (const [route, { contentType }] of pages) {
       assert.match(
         route,
-        /^\/($|script\.js$|style\.css$|page\/[a-z-]+\.(js|css|svg)$|map\/[\w-]+\.js(on)?$|runbooks\/(\w+\.md)?$)/,
+        /^\/($|script\.js$|style\.css$|page\/[a-z-]+\.(js|css|svg)$|map\/[\w-]+\.js(on)?$|runbooks\/([\w-]+\.md)?$)/,
       );
       assert.notEqual(contentType, 'application/octet-stream');
     }
@@ -133,6 +133,7 @@ describe('the runbooks', () => {
     const { status, headers, text } = await get('/runbooks/TrafficMonitorCutOff.md');
     assert.deepEqual([status, headers['content-type']], [200, 'text/html; charset=utf-8']);
     assert.match(text, /<h1>TrafficMonitorCutOff<\/h1>/);
+    assert.match((await get('/runbooks/operations-troubleshooting.md')).text, /<h2 id="/);
     assert.equal((await get('/runbooks/Unknown.md')).status, 404);
   });
 });
