@@ -80,7 +80,7 @@ test(`the pictures of the history, with ${CACHES} caches`, { skip: missingBrowse
       await shows(
         page,
         '#mark-events',
-        /2 different causes.*to amer.*\(tokyo, sydney\).*to emea.*\(singapore\)/,
+        /failover: from apac to amer.*\(tokyo, sydney\).*to emea.*\(singapore\)/,
       );
       assert.deepEqual(await page.locator('#trends-charts .figure-name').allTextContents(), [
         'Caches available',
@@ -106,7 +106,7 @@ test(`the pictures of the history, with ${CACHES} caches`, { skip: missingBrowse
       await shows(page, '#events-all .incident-members:not([hidden])', `<${EDITS} →`);
 
       await page.goto(`${url}#events?only=causes&event=apac`);
-      await shows(page, '#events-all .event', /3 cachegroups.*2 different causes/);
+      await shows(page, '#events-all .event', /3 cachegroups.*failover: from apac/);
       await page.mouse.move(0, 0);
       const background = () =>
         page

@@ -122,6 +122,13 @@ export class ChangeLog {
     return this.changes.at(-MAX_CHANGES / 2)?.timeMs ?? 0;
   }
 
+  /** Returns false if the log certainly has no snapshot that was applied in a span. */
+  mayHaveSnapshotIn([fromMs, toMs]: Period): boolean {
+    const { causes } = this;
+    if (causes.length >= shortLength('causes') && fromMs <= (causes[0]?.timeMs ?? 0)) return true;
+    return causes.some(({ kind, timeMs }) => kind === 'applied' && fromMs <= timeMs && timeMs <= toMs);
+  }
+
   /** Drops the per-cache lists of all other caches. */
   keepOnly(caches: { has(name: string): boolean }): void {
     keepOnly(this.#byCache, caches);

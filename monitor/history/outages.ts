@@ -102,6 +102,6 @@ export function fullCachegroups(
   nowMs: number,
 ): OutagesDocument['full'] {
   const all = fullPeriodsIn(periods.full, [nowMs - spanMs, nowMs]);
-  const highest = all.toSorted((a, b) => b.peakUse - a.peakUse).slice(0, MAX_RANKED);
-  return { count: all.length, first: highest.sort((a, b) => b.fromMs - a.fromMs) };
+  all.sort((a, b) => (b.toMs ?? nowMs) - (a.toMs ?? nowMs) || b.peakUse - a.peakUse);
+  return { count: all.length, first: all.slice(0, MAX_RANKED) };
 }

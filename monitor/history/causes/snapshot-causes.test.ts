@@ -66,6 +66,23 @@ it('logs what changed while a monitor was stopped only if it is alone', () => {
   }
 });
 
+it('logs a drain in a shared CDN file once, even if another monitor reads it first', () => {
+  const file = (date: number, status?: string): Snapshot => {
+    const snapshot = snapshotAt(date, status);
+    return { ...snapshot, monitoring: { ...snapshot.monitoring, isFromFile: true } };
+  };
+  const { entries, apply } = timeline();
+  const [plain, drained] = [file(1), file(2, 'ADMIN_DOWN')];
+  apply(plain);
+  apply(plain, { inForce: drained.monitoring });
+  apply(drained);
+  apply(file(3));
+  assert.deepEqual(
+    entries.map(({ reason }) => reason),
+    [`${ADMIN_DOWN}; from another monitor's CDN file`, 'status: ADMIN_DOWN → REPORTED for cache edge'],
+  );
+});
+
 it('follows a held snapshot through its statuses to its release', () => {
   const { entries, causes, apply, lines } = timeline();
   apply(snapshotAt(1));

@@ -39,6 +39,18 @@ function originOf(before: MonitoringConfig, now: MonitoringConfig): string {
   return isDrain ? "from another monitor's CDN file" : 'from DNS';
 }
 
+/** Returns a CDN file with the drains that other monitors' copies add, or the same snapshot if there are none. */
+function withDrains({ snapshot, inForce }: Application): Snapshot {
+  const { monitoring } = snapshot;
+  if (!monitoring.isFromFile) return snapshot;
+  const drained = [...monitoring.caches].flatMap(([name, server]) => {
+    const status = inForce.caches.get(name)?.status ?? server.status;
+    return status === server.status ? [] : [[name, { ...server, status }] as const];
+  });
+  if (drained.length === 0) return snapshot;
+  return { ...snapshot, monitoring: { ...monitoring, caches: new Map([...monitoring.caches, ...drained]) } };
+}
+
 /** Writes the timeline's entries about snapshots and Traffic Ops. */
 export class SnapshotCauses {
   readonly #add: (change: NewChange) => void;
@@ -93,7 +105,14 @@ export class SnapshotCauses {
         this.#logOwn(found, snapshot, timeMs, ['taken while this monitor was stopped']);
     } else if (last.snapshot !== snapshot) {
       const { source, cdn } = last.snapshot;
-      this.#logOwn(last.snapshot, snapshot, timeMs, [
+      const [before, after] = [withDrains(last), withDrains(next)];
+      // Another monitor has read the same edit first, and its drain is already logged.
+      if (
+        before !== last.snapshot &&
+        describeChanges(withHttpsPorts(before), withHttpsPorts(after)).length === 0
+      )
+        return;
+      this.#logOwn(before, after, timeMs, [
         ...(cdn === snapshot.cdn ? [] : [`replaces a snapshot of CDN ${cdn}`]),
         ...(source === 'backup' ? [`replaces the backup of ${dateText(dateOf(last.snapshot))}`] : []),
       ]);

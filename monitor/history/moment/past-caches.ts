@@ -59,6 +59,8 @@ export class PastCaches {
   /** The seconds that a cache has if it was in the CDN for the whole hour. */
   readonly #wholeSeconds: number;
   readonly #unwatchedSeconds: number;
+  /** False if no cache can have joined or left in this hour while a monitor was watching. */
+  readonly #mayHaveEdits: boolean;
   /** The start of the time in this hour that was watched without a break until the moment. */
   readonly #watchedFromMs: number;
   readonly #samples: Readonly<Record<'before' | 'after', CacheSample | undefined>>;
@@ -73,8 +75,10 @@ export class PastCaches {
     this.#namesAfterHour = history.hours.hourAt(fromMs + HOUR_MS, nowMs)?.names ?? [];
     const watched = within(history.watched.periods, this.#span);
     const watchedMs = watched.reduce((sum, [start, end]) => sum + end - start, 0);
-    const longest = hour.names.reduce((most, _, at) => Math.max(most, totalOf(secondsAt(hour, at))), 0);
-    this.#wholeSeconds = Math.max(longest, (watchedMs - MAX_STEP_MS) / 1000);
+    // The median, because the seconds of a cache that flaps add up to more once monitors have merged them.
+    const totals = Uint32Array.from(hour.names, (_, at) => totalOf(secondsAt(hour, at))).sort();
+    this.#wholeSeconds = Math.max(totals[totals.length >> 1] ?? 0, (watchedMs - MAX_STEP_MS) / 1000);
+    this.#mayHaveEdits = history.log.mayHaveSnapshotIn(this.#span);
     this.#unwatchedSeconds = (toMs - fromMs - watchedMs) / 1000;
     this.#watchedFromMs = watched.findLast(([start]) => start <= atMs)?.[0] ?? fromMs;
     const { samples, cacheStepMs } = history.trends;
@@ -125,9 +129,10 @@ export class PastCaches {
     // A state that is older than the history was found when the cache joined, or after a long gap.
     const foundMs = since?.isLonger ? since.timeMs : Number.POSITIVE_INFINITY;
     if (seconds <= (this.#span[1] - foundMs) / 1000 + ROUNDING_S) return 'absent';
-    if (foundMs - this.#atMs < MAX_STEP_MS) return 'joined-or-left';
     // The seconds of a cache keep counting for a while after it has left.
     const hasStayed = since !== null || indexOf(this.#namesAfterHour, name) !== -1;
+    if (hasStayed && !this.#mayHaveEdits) return 'present';
+    if (foundMs - this.#atMs < MAX_STEP_MS) return 'joined-or-left';
     if (hasStayed && seconds >= this.#wholeSeconds - ROUNDING_S) return 'present';
     const [before, after] = [this.#samples.before, this.#samples.after].map(
       (sample) => sample && Boolean(sample.states[indexOf(sample.names, name)]),

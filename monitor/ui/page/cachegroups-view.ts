@@ -8,9 +8,10 @@ import {
   stateOfCachegroup,
 } from './cachegroups.ts';
 import { levelOf, loadOf, sendingOf, survivalOf, tierOf, useOf } from './capacity.ts';
-import { remarksOn, survivalText, usePercent, useText } from './capacity-texts.ts';
+import { andUnconfirmed, remarksOn, survivalText, usePercent, useText } from './capacity-texts.ts';
 import { byId, element, followRowLinks, meter, replaceChanged, setAttribute, setText } from './dom.ts';
 import { bitRate, count, plural } from './format.ts';
+import { FullPeriods } from './full-periods.ts';
 import { cachegroupSortKeys, initialState, linkToFullest } from './page-state.ts';
 import type { Cache, CachegroupSortKey, PageState } from './types.ts';
 
@@ -30,11 +31,13 @@ export class CachegroupsView {
   #state = initialState;
   #limit = ROWS;
   #heads = cachegroupSortKeys.map((key) => ({ key, head: byId(`cachegroups-by-${key}`) }));
+  readonly #fullPeriods = new FullPeriods();
   readonly #options;
 
   constructor(options: CachegroupsViewOptions) {
     this.#options = options;
     for (const { key, head } of this.#heads) head.addEventListener('click', () => options.onSort(key));
+    byId('tiers').before(this.#fullPeriods.node);
     followRowLinks(byId('cachegroups-rows'));
     byId('cachegroups-more').addEventListener('click', () => {
       this.#limit += ROWS;
@@ -45,6 +48,7 @@ export class CachegroupsView {
   filter(state: PageState) {
     if (state.view !== 'cachegroups') this.#limit = ROWS;
     this.#state = state;
+    this.#fullPeriods.filter(state);
     this.draw();
   }
 
@@ -85,7 +89,7 @@ function tierLines(caches: readonly Cache[]) {
         'li',
         {},
         element('b', {}, name),
-        ` ${count(load.available)} of ${count(load.caches)} up · `,
+        ` ${count(load.available)} of ${count(load.caches)} up${andUnconfirmed(load.unconfirmed)} · `,
         element('span', { class: 'use-text', 'data-level': levelOf(load) }, useText(load)),
       ),
     );
@@ -115,6 +119,7 @@ function rowOf(cachegroup: Cachegroup) {
       { class: 'num c-caches' },
       element('span', { class: 'use-text', 'data-level': down > 0 && 'bad' }, `${available} of ${caches}`),
       label(' up'),
+      andUnconfirmed(cachegroup.unconfirmed),
     ),
     element('td', { class: 'num c-kbps' }, bitRate(sendingOf(cachegroup))),
     element('td', { class: 'num c-capacity' }, label('of '), bitRate(knownCapacity(cachegroup))),

@@ -57,6 +57,12 @@ function labelOf(mark: Mark, nowMs: number) {
     : `${plural(mark.length, 'event')}, ${from} to ${to} UTC`;
 }
 
+/** A failback ends a failover, so it is counted separately. */
+export function countText(events: readonly Pick<Incident, 'kind'>[]) {
+  const failbacks = events.filter(({ kind }) => kind === 'failback').length;
+  return `${count(events.length - failbacks)}${failbacks === 0 ? '' : `, failbacks: ${count(failbacks)}`}`;
+}
+
 /** One line of marks. It is a single stop for Tab, and the arrow keys move within it. */
 class Lane {
   readonly node;
@@ -110,7 +116,7 @@ class Lane {
     // Marks join and part as time passes.
     if (hadFocus && stop && !this.#track.contains(document.activeElement))
       this.#buttons.get(stop[0].id)?.focus();
-    setText(this.#title, `${this.#name}: ${count(marks.flat().length)}`);
+    setText(this.#title, `${this.#name}: ${countText(marks.flat())}`);
     this.node.hidden = marks.length === 0;
   }
 }
