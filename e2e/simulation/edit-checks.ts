@@ -35,7 +35,7 @@ interface Situation extends Pick<RandomEdit, 'cdn'> {
 
 const isPartition = (fault: string): boolean => /^(other|everything)/.test(fault);
 
-/** Like the judge's exceptions. docs/concepts/changed-ports-and-names.md lists them under "Limits". */
+/** Like the judge's exceptions. docs/internals/snapshots.md lists them under "Moves". */
 interface Limit extends Pick<Exception, 'name' | 'ground' | 'end'> {
   readonly harms: readonly Harm[];
   applies(situation: Situation): boolean;
