@@ -15,8 +15,9 @@ export interface Outlier {
   readonly typicalShare: number;
 }
 
-interface Suspect extends Outlier {
+export interface Suspect extends Outlier {
   readonly cache: CombinedCache;
+  /** On the monotonic clock. */
   readonly sinceMs: number;
   readonly isConfirmed: boolean;
 }
@@ -71,7 +72,7 @@ export class ErrorOutliers {
   }
 
   /** Returns the shares of an available cache that is far worse than its cachegroup, or null for any other. */
-  get(name: CacheName): Outlier | null {
+  get(name: CacheName): Suspect | null {
     const suspect = this.#suspects.get(name);
     return suspect?.isConfirmed ? suspect : null;
   }

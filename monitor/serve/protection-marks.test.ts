@@ -6,7 +6,7 @@ import { ownValues } from '../fleet/values/cache-values.ts';
 import { type ErrorShares, errorsText, holdText } from '../health/hold.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
 import { CdnHistory } from '../history/cdn-history.ts';
-import type { Outlier } from '../peers/error-outliers.ts';
+import type { Suspect } from '../peers/error-outliers.ts';
 import { cacheServer, profile, statesOf } from '../testing/configs.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { parseQuery } from './http/url.ts';
@@ -42,7 +42,7 @@ function cachegroup(reasons: readonly string[], parameters: Readonly<Record<stri
     states.receive(cacheName(`e${index}`), { ...received, errorShare: isAvailable ? 1 / 300 : undefined });
   };
   for (const [index, reason] of reasons.entries()) report(index, reason);
-  const found = new Map<string, Outlier>();
+  const found = new Map<string, Suspect>();
   const served = { combined: states.combined, outliers: { get: (name: string) => found.get(name) ?? null } };
   const marks: MarksOf = (state) => marksOf(served, state);
   const source: CacheTableSource = {
@@ -134,7 +134,7 @@ describe('a kept cache', () => {
 
 describe('held caches and outliers', () => {
   const { source, found } = cachegroup([held(null), EJECTED, ...Array<string>(6).fill('available')]);
-  found.set('e2', { share: 1 / 3, typicalShare: 0.002 });
+  found.set('e2', { share: 1 / 3, typicalShare: 0.002 } as Suspect);
 
   it('are counted, and an ejected cache keeps its share', () => {
     assert.deepEqual(series(source), [

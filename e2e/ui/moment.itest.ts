@@ -6,7 +6,7 @@ import type { Moment } from '../../monitor/api/moment-route.ts';
 import type { PastReport } from '../../monitor/commands/status/past-report.ts';
 import { askStatus } from '../../monitor/commands/status/status.ts';
 import { healthy } from '../../sim/simulated-cache.ts';
-import { startTwoGroups } from '../ui/testing/two-groups.ts';
+import { startTwoGroups } from './testing/two-groups.ts';
 
 it('a moment has what CrStates said then, also after a restart', async (t) => {
   const { cdn, fleet, monitorOf, cachesOf } = await startTwoGroups(t);
