@@ -19,7 +19,7 @@ import { hasOpenssl, SiteAuthority } from '../../sim/sites/certificates.ts';
 import { SiteFleet } from '../distributed/testing/site-fleet.ts';
 import { get, type Port, urlsOf } from './requests.ts';
 import { ResponseChecker } from './response-checker.ts';
-import { storeTotalOutage } from './stored-outage.ts';
+import { storedMoments, storeTotalOutage } from './stored-outage.ts';
 
 const options = { skip: !hasOpenssl() && 'openssl is missing: apt-get install openssl' };
 
@@ -28,7 +28,7 @@ const document: OpenApiDocument = JSON.parse(readProjectFile(API_DESCRIPTION_FIL
 /** The parts of the description that would take long to bring about, or appear only for a moment. */
 const NOT_PROVOKED: readonly RegExp[] = [
   // Overload.
-  /^\/(metrics|api\/(monitor-groups|openapi.json|overview|delivery-services|incidents|changes|trends|outages|availability|events)) 503$/,
+  /^\/(metrics|api\/(monitor-groups|openapi.json|overview|delivery-services|incidents|changes|trends|outages|availability|moment|events)) 503$/,
   /^\/api\/(caches?|cache-(index|history)|places|reach|verdict-news|group-statistics.*|history) 503$/,
   /\.busyAgeMs$/,
   // Always empty, or not part of a response.
@@ -53,13 +53,16 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /\.findings\.(overloadedOn|needs|hold.errors|isTooSlow|isOnlySlow|isDenied|isLastState)/,
   // Causes of those faults, and of a peer that sends garbage.
   /^Cause.isLastState|\.(peerCause|isUnreadable)$|^FamilyFailure.shortError/,
-  // Faults that e2e/ui/on-call.itest.ts causes: all polls fail, and a monitor stops.
-  /\.(failedPolls|isStopped)$/,
+  // Faults that the tests in e2e/ui cause: all polls fail, and a monitor stops.
+  /\.(failedPolls|othersFailing\[\]|isStopped)$/,
   // It appears half a minute after a site is lost.
   /^VerdictSource.unknown$/,
   // A full history, or one from another monitor.
   /^HistoryLine.(cacheChanges|omitted)|\.seenBy$/,
 ];
+
+/** Stands for the time of each request. */
+const NOW = 'NOW';
 
 const PROTECTION = {
   'health.min.available.percent': 90,
@@ -162,12 +165,13 @@ test('every response matches the OpenAPI description, and they confirm all of it
     reportPath({ group: 'other', layout: layoutOf(cdn), ownRevision: 0 }),
     `/api/cache-values?site=${near.site}&idle`,
     '/api/history?missing=0-1',
+    ...[...storedMoments, NOW].map((at) => `/api/moment?at=${at}`),
   ];
   const sitePort = { port: near.sitePort, pem: fleet.authority.issue(near.site) };
   const isOnSitePort = (url: string): boolean => checker.operationOf(url)['x-site-port'] === true;
 
   const check = async (port: Port, url: string): Promise<void> => {
-    const response = await get(port, url, { [FINDINGS_HEADER]: '1' });
+    const response = await get(port, url.replace(NOW, String(Date.now())), { [FINDINGS_HEADER]: '1' });
     checker.check(url, response);
     if (response.etag === undefined) return;
     assert.ok(checker.operationOf(url).responses[304], `${url} has an ETag`);

@@ -83,7 +83,7 @@ export function urlsOf({ paths }: OpenApiDocument, { caches, service, site }: Na
       ...[`/api/cache?name=${name}`, `/api/cache-history?cache=${name}`],
       `/api/cache-polls?cache=${name}&hops=1`,
     ]),
-    ...[...caches, 'none', `${cache}?family=ipv4`, `${cache}?family=wrong`].map(
+    ...[...caches, 'none', `${cache}?family=ipv4`, `${cache}?family=wrong`, `${cache}?expect=down`].map(
       (name) => `/api/cache-health/${name}`,
     ),
     ...[

@@ -293,6 +293,7 @@ export const otherRoutes: Readonly<Record<string, string>> = {
   '/api/trends': 'not in Go',
   '/api/outages': 'not in Go',
   '/api/availability': 'not in Go',
+  '/api/moment': 'not in Go',
   '/api/places': 'not in Go',
   '/api/reach': 'not in Go',
   '/api/openapi.json': 'not in Go',
