@@ -183,6 +183,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     ],
     healthIntervalMs: () => 2000.5,
     errors: () => 0,
+    gateClosedReason: () => null,
     garbageCollection: () => ({ lastMs: T + 0.5, totalMs: 0.5 }),
   };
   return createRoutes(served as Served);

@@ -357,7 +357,8 @@ describe('the declared metrics', () => {
       outlier: { share: 0.5, typicalShare: 0 },
     });
     const certificateExpiries = [{ labels: { certificate: 'https' }, value: 1 }];
-    const text = await textOfAll(registryOf(() => ({ ...monitor, marksOf, certificateExpiries }), true));
+    const whole = { ...monitor, marksOf, certificateExpiries, isUnconfirmed: () => true };
+    const text = await textOfAll(registryOf(() => whole, true));
     for (const [name, { type, labels, help }] of Object.entries({ ...METRICS, ...CACHE_METRICS })) {
       assert.ok(text.includes(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`), name);
       const lines = linesOf(text, name);
