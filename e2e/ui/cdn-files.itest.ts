@@ -52,5 +52,5 @@ test('a cache without an exporter shows the time of its service URL, and no load
   await page
     .locator('.facts div', { hasText: /^Service URLanswered in [\d.]+ s$/ })
     .waitFor({ state: 'attached' });
-  assert.deepEqual((await page.locator('.now div').allTextContents()).slice(0, 2), ['Load–', 'Sending–']);
+  assert.match((await page.locator('.now div').allTextContents()).join(), /^Response[\d.]+ s,Load–,Sending–/);
 });

@@ -96,7 +96,7 @@ test('the demo shows three groups, one of which dies and comes back', {
     assert.match(await demo.nextStep(), /^site tokyo loses power/);
     await page.locator('#map-dots [data-cachegroup="tokyo"] [data-mark="down"]').waitFor();
     await page.locator('#map .hub[data-lost="true"]', { hasText: 'apac' }).waitFor();
-    await page.locator('#map-news', { hasText: /(amer|emea) polls .*sydney.* for apac/ }).waitFor();
+    await page.locator('#map-news', { hasText: /apac is lost: .*(amer|emea) takes .*sydney/ }).waitFor();
     await page.keyboard.press('4');
     await page.locator('#events-group').selectOption('tokyo');
     await page.locator('#events-all .event[data-condition="down"]', { hasText: 'tokyo' }).first().waitFor();

@@ -99,7 +99,8 @@ test('Groups shows which monitor is behind, or refuses routers', { skip }, async
 });
 
 const PARAMETERS = { 'health.polling.interval': '1s', 'peers.polling.interval': '1s' };
-const PROFILE = { 'health.service.url': 'http://${hostname}/', 'health.connection.timeout': '1m' };
+/** Monitors refuse routers only after two of these timeouts. */
+const PROFILE = { 'health.service.url': 'http://${hostname}/', 'health.connection.timeout': '4s' };
 
 /** Starts a monitor with these cachegroups in its own CDN file, and waits until it is ready. */
 async function startMonitor(t: TestContext, name: string, port: number, cachegroups: object, config = {}) {
@@ -142,7 +143,7 @@ test('in legacy mode, Groups shows another CDN file, and a monitor that reports 
   await hasFacts(page, 'tm-go', 'unknown | unknown | unknown');
 });
 
-test('Groups shows a total outage of 10,000 caches', { skip }, async (t) => {
+test('a total outage leaves none of 10,000 caches up', { skip }, async (t) => {
   let isDead = false;
   const cache = await httpServer(
     t,
@@ -171,5 +172,8 @@ test('Groups shows a total outage of 10,000 caches', { skip }, async (t) => {
   isDead = true;
   await hasCards(page, 'bad: refuses routers', 'bad: refuses routers');
   await hasFacts(page, 'tm-tokyo', `refuses them: .* | file-\\w+ | ${version}`);
-  await shows(page, '.card', '10 unconfirmed');
+  await shows(page, '.card', '0 of 5,000 caches available · 5,000 unconfirmed');
+  await page.locator('#tab-caches').click();
+  await shows(page, '#count-unconfirmed', /^10,?000$/);
+  await shows(page, '#count-available', /^0$/);
 });

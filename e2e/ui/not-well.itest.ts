@@ -17,7 +17,7 @@ test('nothing looks well in a total outage of distributed mode', { skip }, async
   await setAll({ kind: 'refused' });
 
   await onBothScreens(t, 'the tiles have no verdicts, and no peer is lost', urlOf('emea'), async (page) => {
-    await shows(page, '#tile-caches[data-level="bad"]', /\? of \d+\s+no verdicts · last seen/);
+    await shows(page, '#tile-caches[data-level="bad"]', /\? of \d+\s+no verdicts · \d+ unconfirmed/);
     await shows(page, '#tile-services:not([data-level="good"])', /\? of \d+\s+no verdicts/);
     await shows(page, '#peers-text', '1 of 1 peer not ready');
     assert.doesNotMatch(

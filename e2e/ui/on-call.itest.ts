@@ -69,13 +69,9 @@ test('the web UI answers the person on call', { skip: missingBrowser ?? false },
   });
 
   await update({ behaviour: { kind: 'close' } });
-  await onBothScreens(t, 'a total outage has two possible causes', url, async (page) => {
-    await shows(
-      page,
-      '#notice-polls',
-      /connection closed \(EOF\) \(6 caches\).*all down, or this monitor cannot reach/,
-    );
-    await shows(page, '#notice-starting', /either all are down, or this monitor is cut off/);
+  await onBothScreens(t, 'a total outage is not blamed on this monitor', url, async (page) => {
+    await shows(page, '#notice-polls', /^Total outage: .* amer\..*connection closed \(EOF\) \(6 caches\)/);
+    await shows(page, '#notice-starting', 'no answer from this monitor until a cache answers again');
   });
   const day = async () => (await read(`/api/cache-history?cache=${steady}`)).availability.day;
   await until('some unknown time', async () => (await day()).unknownMs > 5000);

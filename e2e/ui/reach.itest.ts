@@ -65,7 +65,7 @@ test('the matrix and the map show a cut path and a dead group', { skip }, async 
       await until('one row is left', async () => (await page.locator('#reach tbody a').count()) === 1);
       await page.keyboard.press('Escape');
       await page.keyboard.press('m');
-      await shows(page, '#map-news', new RegExp(`${cut} Path lost.*amer polls ${cut} for emea`));
+      await shows(page, '#map-news', new RegExp(`${cut} Path lost.*amer takes ${cut} from group emea`));
       await page.locator('#map-failovers[d^="M"]').waitFor({ state: 'attached' });
     },
     onReach,
@@ -82,7 +82,7 @@ test('the matrix and the map show a cut path and a dead group', { skip }, async 
       await hasRow(page, other, '[✓] ?');
       await shows(page, '#reach-head', 'emea no news');
       await page.keyboard.press('m');
-      await shows(page, '#map-news', new RegExp(`Group emea is lost. amer polls .*${other}.* for emea`));
+      await shows(page, '#map-news', new RegExp(`Group emea is lost: group amer takes .*${other}`));
       await shows(page, '#map .hub[data-lost="true"]', '✕ emea');
     },
     onReach,

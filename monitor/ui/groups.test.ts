@@ -209,7 +209,7 @@ describe('what monitors report of themselves', () => {
     [[well, behind], up, 'snapshot behind', 'warn'],
     [[well, refusing], up, '1 of 2 refusing routers', 'warn'],
     [[refusing], up, 'refuses routers', 'bad'],
-    [[older], { ...up, available: 0, unconfirmed: 12 }, 'caches unconfirmed', 'warn'],
+    [[older], { ...up, available: 8, unconfirmed: 4 }, 'caches unconfirmed', 'warn'],
     [[well], { ...up, available: 0, down: 12 }, 'no cache available', 'warn'],
     [[{ ...refusedOnce, live: false, error: 'timeout' }], up, 'no member live', 'bad'],
   ] as const)

@@ -93,7 +93,7 @@ test('the web UI shows how full the CDN is', { skip: missingBrowser ?? false }, 
     const names = [full, other].sort();
     assert.deepEqual(await page.locator(`${ROW} th`).allTextContents(), names);
     const [, first = '', ...rest] = await savedCsv(page, 'cachegroups');
-    assert.match(first, new RegExp(`^${names[0]},3,3,0,0,\\d+,300000000,[\\d.]+,(yes|no),[\\d.]+,emea$`));
+    assert.match(first, new RegExp(`^${names[0]},3,3,0,0,\\d+,300000000,[\\d.]+,(yes|no),[\\d.]+,emea,0$`));
     assert.equal(rest.length, 1);
 
     await page.locator(ROW, { hasText: full }).locator('.c-kbps').click();

@@ -62,7 +62,7 @@ test('the demo shows three sites, one of which is cut off and returns', {
     await page.keyboard.press('r');
     await shows(page, '#reach-groups tr:nth-child(2)', /^tokyo✕✕no group is known to reach it$/);
     await page.keyboard.press('m');
-    await shows(page, '#map-news', /Site tokyo is lost.*london polls .* for tokyo/);
+    await shows(page, '#map-news', /Site tokyo is lost: .*site london takes /);
     await page.keyboard.press('3');
     await hasMetric('tm_site_silent{site="london",other_site="tokyo"} 1');
     await hasMetric('tm_site_certificate_rejected{site="london",other_site="tokyo"} 0');

@@ -166,12 +166,12 @@ test('long names stay distinct, and a snapshot shows what it changed', { skip },
   );
 });
 
-test('a state that no monitor can confirm is called the last known one', { skip }, async (t) => {
+test('a state that no monitor can confirm is called unconfirmed', { skip }, async (t) => {
   const { urlOf, cachesOf, monitorOf } = await startTwoGroups(t, { monitorCfg: { group_failover_ms: 0 } });
   monitorOf('amer').child.signal('SIGKILL');
   await onBothScreens(t, 'the tile, the table and the details', urlOf('emea'), async (page) => {
-    await shows(page, '#tile-caches[data-level="warn"]', 'none known down · 6 in last known state');
-    await isLegible(page.locator('#tile-caches .tile-text'), /last known state$/);
+    await shows(page, '#tile-caches[data-level="warn"]', 'none known down · 6 unconfirmed');
+    await isLegible(page.locator('#tile-caches .tile-text'), /6 unconfirmed$/);
     await isLegible(page.locator('.c-reason'), /^last known state: available$/);
     await page.goto(`${urlOf('emea')}#caches?cache=${cachesOf('amer')[0]}`);
     await isLegible(page.locator('#drawer .reason'), /^last known state/);

@@ -16,7 +16,7 @@ const FIRST_ROWS = 3;
 export class FullPeriods {
   readonly #title = element('p', {});
   readonly #list = element('ul', {});
-  readonly #more = element('button', { type: 'button' });
+  readonly #more = element('button', { type: 'button' }, 'Show all');
   readonly node = element(
     'div',
     { id: 'cachegroups-full', class: 'lead last' },

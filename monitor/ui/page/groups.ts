@@ -139,8 +139,8 @@ export function badgeOf(
   if (health === 'dead') return { text: presence, level: 'bad' };
   if (refusing > 0) return { text: `${refusing} of ${monitors.length} refusing routers`, level: 'warn' };
   if (health === 'partly') return { text: presence, level: 'warn' };
-  if (available === 0 && unconfirmed + down > 0)
-    return { text: unconfirmed > 0 ? 'caches unconfirmed' : 'no cache available', level: 'warn' };
+  if (unconfirmed > 0) return { text: 'caches unconfirmed', level: 'warn' };
+  if (available === 0 && down > 0) return { text: 'no cache available', level: 'warn' };
   const lag = monitors.map(lagOf).find(Boolean);
   return lag ? { text: `snapshot ${lag}`, level: 'warn' } : { text: presence, level: 'good' };
 }
