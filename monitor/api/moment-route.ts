@@ -33,7 +33,11 @@ const columns = {
   isUnconfirmed: boolean('True for a last known state, which no monitor could confirm.'),
   upFrom: nullable(string('The group that reached the cache while its own group could not.')),
   keptBy: nullable(oneOf(['cachegroup', 'cdn'], 'The minimum that kept the cache available, if any.')),
-  kbps: nullable(number('From the last sample before the moment. Samples are kept for six hours.')),
+  kbps: nullable(
+    number(
+      'From the last sample before the moment, unless the state is newer. Samples are kept for six hours.',
+    ),
+  ),
   loadAverage: cacheValues.loadAverage,
 };
 

@@ -99,6 +99,13 @@ describe('the state of a cache at a moment', () => {
     );
   });
 
+  it('has no traffic from before it began', () => {
+    const tm = started(0, 'up');
+    tm.sees(130, 'down');
+    tm.until(180);
+    assert.deepEqual([edgeAt(tm, 125).kbps, edgeAt(tm, 135).kbps], [1000, null]);
+  });
+
   it('is unknown in an hour in which version 0.4.0 has recorded unconfirmed time', () => {
     const tm = started(0, 'up');
     tm.until(60);

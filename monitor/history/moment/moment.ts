@@ -130,7 +130,7 @@ function* tableOf(past: PastCaches, caches: Caches, namesThen: readonly string[]
     const server = today ?? { cachegroup: past.cachegroupOf(name) ?? NO_CACHEGROUP, type: '' };
     if (typeof state === 'string') doubts.set(state, (doubts.get(state) ?? 0) + 1);
     const row =
-      typeof state === 'string' ? unknownRow(state) : { ...knownRow(state), ...past.valuesOf(name) };
+      typeof state === 'string' ? unknownRow(state) : { ...knownRow(state), ...past.valuesOf(name, state) };
     table.add(name, server, row);
   }
   return { table, added, removed, doubts };

@@ -100,9 +100,12 @@ export class PastCaches {
     return today ?? this.#listed.get(name)?.at(-1)?.cachegroup ?? null;
   }
 
-  valuesOf(name: string): CacheValues {
+  /** A sample from before the state began would show a dead cache with its last traffic. */
+  valuesOf(name: string, { since }: KnownPast): CacheValues {
     const { before } = this.#samples;
-    return before ? valuesAt(before, indexOf(before.names, name)) : { kbps: null, loadAverage: null };
+    if (before === undefined || (since?.isLonger === false && before.timeMs < since.timeMs))
+      return { kbps: null, loadAverage: null };
+    return valuesAt(before, indexOf(before.names, name));
   }
 
   stateOf(name: string): PastState {

@@ -370,14 +370,8 @@ describe('the overview', () => {
     );
 
   it('counts every cache once: available, down, out of service, or not polled yet', () => {
-    assert.deepEqual(document().caches, {
-      all: 5,
-      available: 2,
-      up: 2,
-      down: 1,
-      outOfService: 1,
-      unpolled: 1,
-    });
+    const counts = { all: 5, available: 2, up: 2, down: 1, outOfService: 1, unpolled: 1 };
+    assert.deepEqual(document().caches, counts);
     const { caches, unconfirmed } = document({ isUnconfirmed: () => true });
     assert.deepEqual([caches.available, caches.up, unconfirmed], [2, 0, 3]);
   });
