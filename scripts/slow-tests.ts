@@ -38,7 +38,7 @@ export const slowTitles: Readonly<Record<string, readonly string[]>> = {
   // The other tests with Kubernetes use the newest version.
   'e2e/cluster/smoke.itest.ts': [`Kubernetes ${newestKubernetes}:`],
   'e2e/distributed/sites.itest.ts': ['sites are added and removed', 'certificates are renewed'],
-  'e2e/rules/outages.itest.ts': ['a CDN with sites', 'could ever reach', 'beyond the lost uplink'],
+  'e2e/rules/outages.itest.ts': ['a CDN with sites', 'could ever reach', 'whose last states stay'],
   'e2e/ui/page.itest.ts': [
     'sorts by a column',
     'while the pointer is over them',

@@ -122,11 +122,13 @@ const outages: readonly Outage[] = [
     alsoOlder: true,
   },
   {
-    title: 'a dead cachegroup beyond the lost uplink of monitors that keep answering routers',
+    title: 'a dead cachegroup whose last states stay on monitors that keep answering routers',
     options: { groups: { a: groups.a, b: groups.b, c: { members: 2, cachegroups: { c1: 16 } } } },
+    before: (cdn) => {
+      cdn.pathOf = (from, to) => (from.place === 'c' && to.place === 'a' ? 'silent' : 'open');
+    },
     fault: async (cdn) => {
       cdn.canConnect = (from, to) => (from.place === 'c') === (to.place === 'c');
-      cdn.pathOf = (from, to) => (from.place === 'c' && to.place === 'a' ? 'silent' : 'open');
       change(await cdn.run(30_000), 'a2', { state: 'silent' });
     },
     alerts: {

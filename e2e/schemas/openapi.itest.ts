@@ -55,6 +55,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^Cause.isLastState|\.(peerCause|isUnreadable)$|^FamilyFailure.shortError/,
   // Faults that the tests in e2e/ui cause: all polls fail, and a monitor stops.
   /\.(failedPolls|othersFailing\[\]|isStopped)$/,
+  // A monitor that is behind, which e2e/ui/monitors.itest.ts has.
+  /^MonitorFacts.snapshot.lag/,
   // It appears half a minute after a site is lost.
   /^VerdictSource.unknown$/,
   // A full history, or one from another monitor.
@@ -219,7 +221,7 @@ test('every response matches the OpenAPI description, and they confirm all of it
     await untilSeen(/^(CacheRow|CdnPoint\.|Usage.full)/, /^.api.(caches|trends|overview)$/);
     // Everything that needs the far site must be seen now.
     await untilSeen(
-      /^(CacheDetail(?!.pollerError)|CacheHistory.polledBy|PeerStates|Observations(?!.heldBack|.unreached)|OtherSite.split)/,
+      /^(CacheDetail(?!.pollerError)|CacheHistory.polledBy|PeerStates|Observations(?!.heldBack|.unreached)|OtherSite.split|Group.monitors)/,
       /^.api.(cache\?|cache-history|observations|monitor-groups)|PeerStates$/,
     );
     await untilSeen(
