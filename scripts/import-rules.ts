@@ -39,7 +39,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'snapshot-sync',
     '.',
   ],
-  'monitor/history': ['.', 'causes', 'recording'],
+  'monitor/history': ['.', 'causes', 'moment recording'],
   'monitor/pipeline': ['names', '.'],
   'monitor/serve': ['http', 'statistics', '.', 'metrics web-ui', 'fleet', 'routing'],
   'monitor/stats': ['history', '.'],

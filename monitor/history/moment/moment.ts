@@ -7,7 +7,6 @@ import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import { type Moment, type MomentRow, momentFields } from '../../api/moment-route.ts';
 import type { Change, SubjectKind } from '../../api/web-ui-routes.ts';
 import { AVAILABLE } from '../../health/status-text.ts';
-import { reachedBy } from '../../ui/page/reasons.ts';
 import { fullPeriodsIn } from '../cachegroup-periods.ts';
 import { dateText } from '../causes/texts.ts';
 import type { Caches, CdnHistory } from '../cdn-history.ts';
@@ -182,6 +181,7 @@ function knownRow({
   const told = change?.kind === 'up' ? null : change;
   const reason = told?.reason ?? WITHOUT_CHANGE[state];
   const cause = reason === AVAILABLE ? null : ((told && withCause(told).cause) ?? { summary: reason });
+  const reached = cause?.sightings?.find(({ problem }) => problem === null);
   return {
     status: state === 'out' ? 'ADMIN_DOWN' : 'REPORTED',
     state: state === 'up' ? 'available' : 'down',
@@ -190,7 +190,7 @@ function knownRow({
     reason,
     cause,
     isUnconfirmed,
-    upFrom: told?.kind === 'path-lost' ? ((cause && reachedBy(cause)) ?? 'another group') : null,
+    upFrom: told?.kind === 'path-lost' ? (reached?.by ?? 'another group') : null,
     keptBy: told?.kind === 'kept' ? (/\bCDN\b/.test(cause?.keptBecause ?? '') ? 'cdn' : 'cachegroup') : null,
   };
 }
