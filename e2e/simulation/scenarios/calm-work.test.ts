@@ -3,8 +3,11 @@
 import assert from 'node:assert/strict';
 import { Session } from 'node:inspector/promises';
 import { after, it } from 'node:test';
+import { setFlagsFromString } from 'node:v8';
 import type { CdnOptions } from '../simulated-cdn.ts';
 
+// V8 leaves optimized functions out of the counts.
+setFlagsFromString('--no-turbofan --no-maglev');
 // Only code that is compiled after this has counters.
 const inspector = new Session();
 inspector.connect();
