@@ -144,6 +144,19 @@ describe('a moment', () => {
     );
   });
 
+  it('names this monitor if another one, whose history it has, refused routers too', () => {
+    const [other, tm] = [veteran(), started(0, 'up')];
+    tm.until(10);
+    tm.history.pause();
+    log(tm, 11, { subject: 'monitor', name: 'new', kind: 'no-verdicts', reason: '' });
+    log(other, 12, { subject: 'monitor', name: 'old', kind: 'no-verdicts', reason: '' });
+    other.history.watched.keepWithin([ms(0), ms(11)]);
+    other.history.pause();
+    tm.open(200);
+    tm.inherit(other.lines());
+    assert.equal(momentAt(tm, 15).refusal?.monitor, 'new');
+  });
+
   it('has the failovers, lost groups and failed delivery services of that time', () => {
     const tm = veteran();
     const tokyo = { subject: 'cachegroup', name: 'tokyo' } as const;

@@ -85,9 +85,14 @@ function refusalAt(history: CdnHistory, atMs: number, nowMs: number): Moment['re
   const latest = history.unloggedRefusal;
   if (latest !== null && latest.timeMs <= atMs)
     return { monitor: latest.name, reason: latest.reason, fromMs: latest.timeMs, toMs: null };
-  const found = periodsWithoutVerdicts(history, nowMs).find(
+  const periods = periodsWithoutVerdicts(history, nowMs).filter(
     ({ fromMs, toMs }) => fromMs <= atMs && (toMs === null || atMs < toMs),
   );
+  // After a total outage, the history has the refusals of other monitors too.
+  const own = history.log.causes.findLast(
+    ({ kind, seenBy }) => kind === 'no-verdicts' && seenBy === undefined,
+  );
+  const found = periods.find(({ monitor }) => monitor === own?.name) ?? periods[0];
   return found
     ? { monitor: found.monitor, reason: found.reason, fromMs: found.fromMs, toMs: found.toMs }
     : null;
