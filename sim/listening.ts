@@ -59,8 +59,8 @@ async function canListenOn(host: string, port: number): Promise<boolean> {
   }
 }
 
-/** These lie below the ephemeral ports, which the kernel gives to any connection. */
-const [FIRST_PORT, PORT_COUNT] = [10_000, 19_000];
+/** These lie below the ephemeral ports, which the kernel gives to any connection. Browsers refuse 10080. */
+const [FIRST_PORT, PORT_COUNT] = [10_100, 18_900];
 
 /** The ports to try from a given one. */
 const ATTEMPTS = 200;
