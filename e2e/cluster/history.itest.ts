@@ -69,7 +69,11 @@ test('a rolling restart of all monitors loses no incident', { skip: missing ?? f
     `${failed.length - 1} outages in a rollout of ${Math.round((Date.now() - restartMs) / 1000)} s`,
   );
 
-  await untilAll('the first outage', async (pod) => kindsOf(await changesOf(pod), first as CacheName) !== '');
+  // A new monitor fetches the history twice, because the first copy lacks the seconds around its start.
+  await untilAll('the end of each outage', async (pod) => {
+    const changes = await changesOf(pod);
+    return failed.every((cache) => kindsOf(changes, cache).endsWith('up'));
+  });
   for (const pod of readyPods()) {
     const changes = await changesOf(pod);
     // A verdict may change twice more while a new monitor gets the first answers of the others.
