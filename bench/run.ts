@@ -1,11 +1,9 @@
-// npm run bench [-- poll formats stats serve latency assign blocks sizing soak detect lost overload share sites scale-out cdn-size values operator memory ui cluster] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll formats stats serve latency assign blocks sizing soak detect overload share sites scale-out cdn-size operator memory ui] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
 import { buildMonitor } from './built-monitor.ts';
 import { printCdnSizes } from './cdn-size.ts';
-import { measureCluster } from './cluster.ts';
 import { printDetection } from './detect.ts';
-import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
 import { measureOperatorMemory } from './operator-memory.ts';
 import { measureOperator } from './operator-scale.ts';
@@ -24,7 +22,6 @@ import {
 import { measureSiteTraffic } from './site-traffic.ts';
 import { compareStatPolls } from './stat-cost.ts';
 import { chosenNumbers, printHeader } from './turns.ts';
-import { valueTraffic } from './value-traffic.ts';
 import { compareLatency } from './verdict-latency.ts';
 import { measureWebUi } from './web-ui.ts';
 
@@ -40,7 +37,6 @@ async function withNginx(measure: (nginx: NginxCaches, port: number) => Promise<
   }
 }
 
-/** `beside.ts` reads the time at the end of each line. */
 async function assignment(): Promise<void> {
   for (const { what, ms, baselineMs } of measureAssignment(200, 5000)) {
     const times = `${(ms / baselineMs).toFixed(1)} times the JSON round trip of ${baselineMs.toFixed(1)} ms`;
@@ -127,28 +123,6 @@ async function operatorMemory(): Promise<void> {
   }
 }
 
-/** Runs with and without second opinions. The path stays cut for BENCH_CUT_SECONDS. */
-async function lostCaches(): Promise<void> {
-  const cutMs = Number(process.env['BENCH_CUT_SECONDS'] ?? 30) * 1000;
-  const seconds = (...ms: readonly number[]): string =>
-    `${ms.map((each) => (each / 1000).toFixed(1)).join(' / ')} s`;
-  for (const opinionMs of [0, 1000]) {
-    const { deadCaches, deadCachegroups, cutPath, deadGroup } = await measureLostCaches(opinionMs, cutMs);
-    const mean = deadCaches.reduce((sum, ms) => sum + ms, 0) / deadCaches.length;
-    const { unavailable, extraPolls, missedPolls, recoveryMs } = cutPath;
-    const extra = deadCachegroups.map((each) => each.extraPolls).join(' / ');
-    console.log(`second_opinion_ms ${opinionMs}`);
-    console.log(`  a dead cache: mean ${seconds(mean)}, longest ${seconds(Math.max(...deadCaches))}`);
-    console.log(
-      `  a dead cachegroup: ${seconds(...deadCachegroups.map(({ ms }) => ms))}, ${extra} extra polls`,
-    );
-    console.log(
-      `  a path cut for ${seconds(cutMs)}: ${unavailable} caches unavailable, ${extraPolls} extra polls, ${missedPolls} own polls missed; recovered after ${seconds(recoveryMs)}`,
-    );
-    console.log(`  a cache that dies with the monitors of its group: ${seconds(deadGroup)}`);
-  }
-}
-
 function overload(): Promise<void> {
   return measureOverload({
     loadPercents: (process.env['BENCH_LOADS'] ?? '80,90,100,110,120').split(',').map(Number),
@@ -201,17 +175,14 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['sizing', sizing],
   ['soak', () => forEachSize([1000], (scenario) => measureSoak(scenario, 30), 'yes')],
   ['detect', printDetection],
-  ['lost', lostCaches],
   ['overload', overload],
   ['share', sharedGroup],
   ['sites', siteTraffic],
   ['scale-out', printScaleOut],
   ['cdn-size', () => withNginx(printCdnSizes)],
-  ['values', valueTraffic],
   ['operator', () => measureOperator(200, 5000)],
   ['memory', operatorMemory],
   ['ui', () => withNginx((nginx, port) => measureWebUi(10_000, nginx, port))],
-  ['cluster', measureCluster],
 ]);
 
 /** These run only when named: they take minutes each and need an idle host. */
@@ -221,17 +192,14 @@ const onRequest = [
   'sizing',
   'soak',
   'detect',
-  'lost',
   'overload',
   'share',
   'sites',
   'scale-out',
   'cdn-size',
-  'values',
   'operator',
   'memory',
   'ui',
-  'cluster',
 ];
 
 const all = [...measurements.keys()].filter((name) => !onRequest.includes(name));

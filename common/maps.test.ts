@@ -9,14 +9,3 @@ it('keepOnly removes the other entries of a map, and reports their values', () =
   assert.deepEqual([...map.keys()], ['a', 'd']);
   assert.deepEqual(removed, [2, 3]);
 });
-
-it('getOrCreate stores a new value once, and keeps falsy ones', () => {
-  const map = new Map<string, number | null>([
-    ['zero', 0],
-    ['null', null],
-  ]);
-  let created = 0;
-  const values = ['a', 'a', 'zero', 'null', 'b'].map((key) => getOrCreate(map, key, () => ++created));
-  assert.deepEqual(values, [1, 1, 0, null, 2]);
-  assert.deepEqual(Object.fromEntries(map), { zero: 0, null: null, a: 1, b: 2 });
-});

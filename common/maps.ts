@@ -10,17 +10,3 @@ export function keepOnly<Key, Value>(
     onRemove?.(value);
   });
 }
-
-/** Returns the value for a key, and first stores a new one if there is none. */
-export function getOrCreate<Key, Value>(
-  map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
-  key: Key,
-  create: () => NoInfer<Value>,
-): Value {
-  let value = map.get(key);
-  if (value === undefined) {
-    value = create();
-    map.set(key, value);
-  }
-  return value;
-}

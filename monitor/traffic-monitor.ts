@@ -221,8 +221,7 @@ export class TrafficMonitor {
       fetchSnapshot: () => this.#snapshots.feed.pollSoon(),
       ownReport: () => ({
         notReadyReason: this.notReadyReason(),
-        // The last report omits the problem, because an older version in the same pod would leave it in the Lease.
-        trafficOpsProblem: this.#isDraining ? null : this.#snapshots.feed.status.lastingProblem,
+        trafficOpsProblem: this.#snapshots.feed.status.lastingProblem,
         diskProblem: this.#disk.problem ?? '',
         reach: { ...this.#snapshots.reach, lostFamily: this.monitoring.lostFamily() },
       }),

@@ -111,7 +111,6 @@ export class Operator {
       api: unlimited,
       namespace: settings.namespace,
       name: settings.leaseName,
-      formerName: settings.formerLeaseName,
       identity: settings.identity,
       log: log.of('election'),
       owner: () => serviceAccountOwner(unlimited, settings),

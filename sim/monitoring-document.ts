@@ -33,7 +33,7 @@ export interface BasicServerRecord {
   readonly fqdn: string;
 }
 
-export interface TrafficServerRecord extends BasicServerRecord {
+export interface TrafficServerRecord extends Omit<BasicServerRecord, 'ip' | 'ip6'> {
   readonly interfaces: readonly InterfaceRecord[];
   readonly type: string;
   readonly hashid: string;
@@ -181,11 +181,9 @@ function trafficServer(cache: WorldCache): TrafficServerRecord {
   const addresses = [{ address: cache.address, gateway: null, serviceAddress: true }];
   if (cache.address6 !== '')
     addresses.push({ address: `${cache.address6}/128`, gateway: null, serviceAddress: true });
-  const record = {
+  return {
     profile: cache.profile,
     status: cache.status,
-    ip: cache.address,
-    ip6: cache.address6,
     port: cache.port,
     cachegroup: cache.cachegroup,
     hostname: cache.name,
@@ -197,8 +195,6 @@ function trafficServer(cache: WorldCache): TrafficServerRecord {
     hashid: cache.name,
     ...(cache.assigned.length > 0 && { deliveryServices: cache.assigned.map((xmlId) => ({ xmlId })) }),
   };
-  // Traffic Ops does not send these two, but programs that use the simulator may read them.
-  return Object.defineProperties(record, { ip: { enumerable: false }, ip6: { enumerable: false } });
 }
 
 function profileRecord(cache: WorldCache, settings: Partial<ProfileSettings>): ProfileRecord {

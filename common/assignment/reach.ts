@@ -9,7 +9,7 @@ export interface Reach {
   readonly isSnapshotRejected: boolean;
   /** Null until the monitor has a snapshot. */
   readonly triedSettings: TriedSettings | null;
-  /** The `snapshotId` of its snapshot. Absent until it has one, and up to version 0.3.0. */
+  /** The `snapshotId` of its snapshot. Absent until it has one. */
   readonly snapshotId?: string | undefined;
   /** The IP family over which none of its available caches is available, or null. */
   readonly lostFamily: Family | null;

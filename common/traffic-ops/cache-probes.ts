@@ -1,7 +1,7 @@
 // The released recipe in monitor/parse/README.md edits this file, so it must keep its path.
 
-/** The supported values of `health.polling.format`. Empty means `astats`. The monitor adds its other formats. */
-export const POLLING_FORMATS: Set<string> = new Set([
+/** The supported values of `health.polling.format`. Empty means `astats`. */
+export const POLLING_FORMATS: ReadonlySet<string> = new Set([
   '',
   'astats',
   'astats-dsnames',

@@ -24,7 +24,7 @@ export type GroupSpec = Readonly<Record<string, unknown>>;
 /** Settings of an operator that a test may need. */
 export type OperatorChoices = Pick<
   OperatorProcessOptions,
-  'routerService' | 'site' | 'cdnConfigMap' | 'formerLeaseName' | 'leaderLeaseSeconds' | 'monitorLeaseSeconds'
+  'routerService' | 'site' | 'cdnConfigMap' | 'leaderLeaseSeconds' | 'monitorLeaseSeconds'
 > & { readonly user?: UserName };
 
 /** A namespace on a real API server with a simulated Traffic Ops, in which operators run as programs. */

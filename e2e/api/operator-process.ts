@@ -17,8 +17,6 @@ export interface OperatorProcessOptions {
   readonly site?: string;
   /** `CDN_CONFIG_MAP`. It replaces Traffic Ops. */
   readonly cdnConfigMap?: string;
-  /** `FORMER_LEASE_NAME`. */
-  readonly formerLeaseName?: string;
   /** Tests about the death of a leader choose a shorter time than `slowMachineSeconds`. */
   readonly leaderLeaseSeconds?: number;
   /** The same for the death of monitors. */
@@ -54,7 +52,6 @@ export class OperatorProcess {
       CDN: options.cdn ?? '',
       ROUTER_SERVICE: options.routerService ?? '{}',
       ...(options.site === undefined ? {} : { SITE_NAME: options.site, SITE_TLS_SECRET: 'site-tls' }),
-      FORMER_LEASE_NAME: options.formerLeaseName ?? '',
       // It starts several times in most tests, and loading its modules takes most of the time.
       NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? path.join(options.logFolder, 'compiled'),
       LEADER_LEASE_SECONDS: options.leaderLeaseSeconds ?? slowMachineSeconds,

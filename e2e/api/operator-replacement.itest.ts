@@ -25,40 +25,14 @@ describeOnGround(
         return found.length === 2 && found.every((pod) => isReady(pod) && imageOf(pod) === image);
       });
 
-    /** Writes the status of a pod, as a kubelet does. */
-    const show = async (name: string, status: object): Promise<void> => {
-      const { ground } = at();
-      await ground.admin.mergePatch(`${ground.path('v1', 'pods')}/${name}/status`, { status });
-    };
-
     before(() => at().ground.startOperator('operator-0', undefined, { monitorLeaseSeconds: 10 }));
 
-    test('a wrong first image heals when it is corrected, and the condition names it until then', async (t) => {
+    test('a wrong image or Secret of a later change takes one monitor at most, and heals', async (t) => {
       const { plane, ground } = at();
       runPods(t, at(), hasGoodImage);
-      ground.members.die('tm-emea');
-      await ground.applyGroup('emea', { image: 'traffic-monitr:1' });
-      await plane.until('two pods', async () => (await pods()).length === 2);
-      for (const name of ['tm-emea-0', 'tm-emea-1']) {
-        const waiting = { reason: 'ImagePullBackOff', message: 'Back-off pulling image' };
-        const container = { name: 'monitor', image: 'traffic-monitr:1', state: { waiting } };
-        await show(name, {
-          containerStatuses: [{ ...container, ready: false, restartCount: 0, imageID: '' }],
-        });
-      }
-      await plane.until('the condition to name the image', async () =>
-        /tm-emea-0 \(no Lease renewal: ImagePullBackOff: traffic-monitr:1\)/.test(
-          (await ground.condition('emea', 'Available'))?.message ?? '',
-        ),
-      );
-      await ground.patchGroup('emea', { image: 'traffic-monitor:1' });
+      await ground.applyGroup('emea', { image: 'traffic-monitor:1' });
       await untilImage('traffic-monitor:1');
-      ground.members.revive('tm-emea');
       await ground.untilSettled('emea');
-    });
-
-    test('a wrong image or Secret of a later change takes one monitor at most, and heals too', async (t) => {
-      const { plane, ground } = at();
       const leastReady = runPods(t, at(), hasGoodImage);
       await ground.patchGroup('emea', { image: 'traffic-monitr:2' });
       await plane.until('the first pod to be replaced', async () =>

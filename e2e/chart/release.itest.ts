@@ -209,8 +209,6 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
     const { port } = router.address() as { readonly port: number };
     pods.replaced.set('ROUTER_URL', `http://127.0.0.1:${port}/publish/CrStates`);
     pods.replaced.set('DEADLINE_SECONDS', '1');
-    // Skips the check of the rollout, which rollout.itest.ts covers.
-    pods.replaced.set('SETTINGS_HASH', '');
     try {
       // On a very busy machine, the program may get no answer in time.
       await until('the answer of the router', async () => {

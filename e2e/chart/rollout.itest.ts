@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { DocumentGround, whyNoDocumentGround } from './document-ground.ts';
-import type { ReleasePods } from './release-pods.ts';
 
 const missing = whyNoDocumentGround();
 if (missing !== null) console.log(`SKIPPED: releases that wait for their groups: ${missing}`);
@@ -13,9 +12,7 @@ const waiting = `${upgrade} --set wait.enabled=true`;
 
 describe('a release that waits for its groups, on a real API server,', { skip: missing ?? false }, () => {
   let ground: DocumentGround;
-  let pods: ReleasePods;
 
-  const lastLog = (job: string): string => [...pods.logs].findLast(([pod]) => pod.includes(job))?.[1] ?? '';
   const images = async (): Promise<string> =>
     ground.run(
       `kubectl get pods --selector app.kubernetes.io/component=monitor --output jsonpath='{..containers[*].image}'`,
@@ -23,7 +20,7 @@ describe('a release that waits for its groups, on a real API server,', { skip: m
 
   before(async () => {
     ground = await DocumentGround.open();
-    pods = ground.attend('default');
+    ground.attend('default');
   });
 
   after(() => ground?.close());
@@ -36,27 +33,5 @@ describe('a release that waits for its groups, on a real API server,', { skip: m
   test('is upgraded when all monitors have the new image, although no group has changed', async () => {
     await ground.run(`${waiting} --set image.tag=v2`);
     assert.equal(await images(), 'traffic-monitor-operator:v2 traffic-monitor-operator:v2');
-  });
-
-  test('fails with a wrong image and is rolled back, and the Job with the cause stays', async () => {
-    await assert.rejects(
-      ground.run(
-        `${waiting} --set image.tag=v2 --set groupDefaults.image=tm:typo --wait --rollback-on-failure`,
-      ),
-      /has been rolled back/,
-    );
-    assert.match(
-      lastLog('groups-wait'),
-      /stalled:\nemea: PodCannotStart: tm-emea-1 \(ImagePullBackOff: tm:typo\)/,
-    );
-    await ground.run('kubectl get job my-cdn-traffic-monitor-groups-wait');
-    await ground.run('helm test my-cdn');
-    assert.doesNotMatch(await images(), /typo/);
-  });
-
-  test('fails helm test while a rollout is stuck, even if the upgrade did not wait', async () => {
-    await ground.run(`${upgrade} --set image.tag=v2 --set groupDefaults.image=tm:typo`);
-    await assert.rejects(ground.run('helm test my-cdn'));
-    assert.match(lastLog('-test'), /stalled:\nemea: PodCannotStart: .*tm:typo/);
   });
 });

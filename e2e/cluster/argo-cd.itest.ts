@@ -6,7 +6,6 @@ import { after, before, describe, test } from 'node:test';
 import { dump, load } from 'js-yaml';
 import { projectRoot, readProjectFile } from '../../scripts/project-files.ts';
 import { chartFolder, type Values } from '../chart/helm.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { run } from './host-command.ts';
 import { whyNoCluster } from './requirements.ts';
 import { ARGO_CD_API, startArgoCd } from './testing/argo-cd.ts';
@@ -14,7 +13,7 @@ import { guardedRelease, NO_IMAGE, REFUSED } from './testing/guarded-release.ts'
 import type { LocalCluster } from './testing/local-cluster.ts';
 
 const title = 'the Application of docs/get-started/install-with-helm.md, with the real Argo CD:';
-const skip = skipIfExternal(title) || (whyNoCluster() ?? false);
+const skip = whyNoCluster() ?? false;
 
 describe(title, { skip, timeout: 3_000_000 }, () => {
   const release = guardedRelease();

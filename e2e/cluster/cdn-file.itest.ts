@@ -11,13 +11,12 @@ import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { chartFolder } from '../chart/helm.ts';
 import { singleCommands } from '../documents/document-commands.ts';
 import { commandsOf } from '../documents/runners.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { imageValues } from './image-name.ts';
 import { whyNoCluster } from './requirements.ts';
 import { LocalCluster } from './testing/local-cluster.ts';
 
 const title = 'a release without Traffic Ops, with two groups:';
-const skip = skipIfExternal(title) || (whyNoCluster() ?? false);
+const skip = whyNoCluster() ?? false;
 const LIMIT_MS = 300_000;
 
 describe(title, { skip, timeout: 1_800_000 }, () => {

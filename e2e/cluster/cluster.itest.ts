@@ -9,13 +9,12 @@ import { closeServer } from '../../sim/listening.ts';
 import type { KubeObject } from '../api/rest.ts';
 import { clusterFolder, findTraces } from './clean-up.ts';
 import { Cluster } from './cluster.ts';
-import { foundCluster, skipIfExternal } from './found/settings.ts';
 import { programArchive, programImage } from './program-image.ts';
 import { whyNoCluster } from './requirements.ts';
 
 const title = 'a cluster of three nodes';
 const missing = whyNoCluster();
-if (missing !== null && foundCluster === null) console.log(`SKIPPED: ${title}: ${missing}`);
+if (missing !== null) console.log(`SKIPPED: ${title}: ${missing}`);
 
 const namespace = 'ground';
 const pods = `/api/v1/namespaces/${namespace}/pods`;
@@ -77,7 +76,7 @@ interface Pod extends KubeObject {
   };
 }
 
-describe(title, { skip: skipIfExternal(title) || (missing ?? false) }, () => {
+describe(title, { skip: missing ?? false }, () => {
   let cluster: Cluster;
 
   const readyPods = async (): Promise<readonly Pod[]> =>

@@ -51,7 +51,7 @@ export class Cluster {
   #guarding: ClusterGuard | null;
   #admin: Rest | null = null;
 
-  private constructor(tools: ClusterTools, guarding: ClusterGuard | null) {
+  private constructor(tools: ClusterTools, guarding: ClusterGuard) {
     this.tools = tools;
     this.#guarding = guarding;
     const processes = new Processes(path.join(clusterFolder, 'processes.json'));
@@ -93,16 +93,6 @@ export class Cluster {
       await guarding.cleanUp();
       throw error;
     }
-  }
-
-  /** Adds these images to the cluster that `npm run cluster:up` left running, or starts a new cluster. */
-  static async open(images: readonly string[] = []): Promise<Cluster> {
-    if (!fs.existsSync(keptFile)) return Cluster.up(images);
-    const found = findTools(programSets.cluster);
-    if (found.missing !== null) throw new Error(found.missing);
-    const cluster = new Cluster(found.tools, null);
-    for (const image of images) await cluster.importImage(image);
-    return cluster;
   }
 
   async #start(images: readonly string[]): Promise<void> {

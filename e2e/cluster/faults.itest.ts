@@ -4,7 +4,6 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reportTime } from '../../common/testing/timings.ts';
-import { foundCluster, skipIfExternal } from './found/settings.ts';
 import { tryInlineCommands } from './testing/documents/inline-commands.ts';
 import { controlPlaneFaults } from './testing/faults/control-plane-faults.ts';
 import { type Allowed, type Fault, noFailures } from './testing/faults/fault.ts';
@@ -20,10 +19,10 @@ import {
   withBadTrafficOps,
   withoutTrafficOps,
 } from './testing/faults/traffic-ops-faults.ts';
-import { whyNoTestCluster } from './testing/open-cluster.ts';
+import { whyNoCluster } from './requirements.ts';
 import { detectionMs } from './testing/workload.ts';
 
-const missing = whyNoTestCluster();
+const missing = whyNoCluster();
 if (missing !== null) console.log(`SKIPPED: fault tests: ${missing}`);
 
 const length: Length = process.env['FAULTS'] === 'full' ? 'full' : 'short';
@@ -31,7 +30,7 @@ const length: Length = process.env['FAULTS'] === 'full' ? 'full' : 'short';
 const only = process.env['FAULTS_ONLY'];
 const write = process.env['FAULTS_WRITE'];
 const mayWrite =
-  (length === 'full' ? write !== 'no' : write === 'yes') && only === undefined && foundCluster === null;
+  (length === 'full' ? write !== 'no' : write === 'yes') && only === undefined;
 const reportFile = path.join(import.meta.dirname, 'FAULTS.md');
 
 const clusterFaults = [...nodeFaults, ...podFaults, ...controlPlaneFaults];
@@ -107,8 +106,7 @@ describe('a router that sends ten requests a second to the Service', {
   });
 
   for (const fault of faults) {
-    const skip = fault.localOnly === true && skipIfExternal(fault.name);
-    test(`does not notice: ${fault.name}`, { skip }, () => runFault(fault));
+    test(`does not notice: ${fault.name}`, () => runFault(fault));
   }
 
   test('all inline commands in the docs work', async () => {
@@ -131,7 +129,7 @@ describe('a router that sends ten requests a second to the Service', {
     await stage.uninstall();
     const definition = 'CustomResourceDefinition trafficmonitorgroups.trafficcontrol.cdn';
     assert.deepEqual(await stage.leftovers(), [
-      ...(stage.fixture.cluster.needsDefinition ? [definition] : []),
+      definition,
       'Secret traffic-ops',
     ]);
   });

@@ -3,13 +3,11 @@ import { once } from 'node:events';
 import path from 'node:path';
 
 export const clusterLock = 'cluster';
-/** Cleans up a local cluster. */
-const ownGuard = path.join(import.meta.dirname, 'guard.ts');
 
 export type OwnerMessage = 'keep';
 export type GuardMessage = 'yours';
 
-/** The owner's handle on a guard process, which cleans up after it: `guard.ts` or `found/guard.ts`. */
+/** The owner's handle on the process of `guard.ts`, which cleans up after it. */
 export class ClusterGuard {
   readonly #guard: ChildProcess;
 
@@ -18,16 +16,11 @@ export class ClusterGuard {
   }
 
   /** Starts the guard and waits until no other process on this host has a cluster. */
-  static async begin(
-    program = ownGuard,
-    args: readonly string[] = [],
-    environment = process.env,
-  ): Promise<ClusterGuard> {
-    const guard = spawn(process.execPath, [program, ...args], {
+  static async begin(): Promise<ClusterGuard> {
+    const guard = spawn(process.execPath, [path.join(import.meta.dirname, 'guard.ts')], {
       // Shared output makes a caller that reads it wait for the cleanup too.
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       detached: true,
-      env: environment,
     });
     const [answer] = (await Promise.race([once(guard, 'message'), once(guard, 'exit')])) as [unknown];
     if (answer !== ('yours' satisfies GuardMessage))

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { type CacheName, cachegroupName } from '../../common/ids.ts';
 import type { Change } from '../../monitor/api/web-ui-routes.ts';
 import { CdnFixture, isReady } from './testing/cdn-fixture.ts';
-import { whyNoTestCluster } from './testing/open-cluster.ts';
+import { whyNoCluster } from './requirements.ts';
 
-const missing = whyNoTestCluster();
+const missing = whyNoCluster();
 if (missing !== null) console.log(`SKIPPED: the history on a cluster: ${missing}`);
 
 const groups = { amer: 'new-york', emea: 'london' };

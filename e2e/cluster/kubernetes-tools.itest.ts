@@ -8,7 +8,6 @@ import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { copyManifests, type Names, shellWith, withNames } from '../chart/document-ground.ts';
 import { commandsOf } from '../documents/runners.ts';
 import { runCommands, type Shell } from '../documents/shell.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { imageValues } from './image-name.ts';
 import { whyNoCluster } from './requirements.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
@@ -17,7 +16,7 @@ import { LocalCluster } from './testing/local-cluster.ts';
 import { intervals } from './testing/workload.ts';
 
 const title = 'kubectl and Helm on three nodes, while a router reads CrStates:';
-const skip = skipIfExternal(title) || (whyNoCluster() ?? false);
+const skip = whyNoCluster() ?? false;
 const namespace = 'traffic-control';
 
 describe(title, { skip, timeout: 1_800_000 }, () => {

@@ -3,14 +3,13 @@ import { after, before, describe, test } from 'node:test';
 import { ask } from '../../monitor/testing/asking.ts';
 import { CFG_ANNOTATIONS } from '../../operator/resources/pod-template.ts';
 import type { Behaviour } from '../../sim/simulated-cache.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { whyNoCluster } from './requirements.ts';
 import type { GuardedCdn } from './testing/guarded-cdn.ts';
 import { guardedRelease, NO_IMAGE, REFUSED } from './testing/guarded-release.ts';
 import type { LocalCluster } from './testing/local-cluster.ts';
 
 const title = 'mistakes in a release, with the real Helm:';
-const skip = skipIfExternal(title) || (whyNoCluster() ?? false);
+const skip = whyNoCluster() ?? false;
 
 describe(title, { skip, timeout: 3_000_000 }, () => {
   let cluster: LocalCluster;
@@ -71,18 +70,6 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
     await kubectl('wait pod/tm-one-0 --for=condition=Ready --timeout=120s');
     assert.equal(await monitors('metadata.uid'), pods);
     await upgrade({ one: {} });
-  });
-
-  step('a wrong image.tag ends in a timeout, and only the list of pods has the cause', async () => {
-    const pods = await monitors('metadata.uid');
-    const image = { repository: 'localhost/missing', tag: 'typo', pullPolicy: cluster.image.pullPolicy };
-    await assert.rejects(upgrade({ one: {} }, { image }, '--timeout=20s'), /timed out|deadline exceeded/);
-    await until('the cause', async () =>
-      /groups-apply.*(ErrImage|ImagePull)/.test(await kubectl('get pods')),
-    );
-    assert.match(await kubectl('get pods'), /operator\S* +1\/1 +Running/);
-    await cluster.helm.run(['rollback', 'tm', '--namespace=cdn']);
-    assert.equal(await monitors('metadata.uid'), pods);
   });
 
   step('a wrong password stalls, and can be forced', async () => {

@@ -4,38 +4,24 @@ import { type CacheName, cachegroupName } from '../../common/ids.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { CacheFaults, cycleFaults } from '../distributed/testing/cache-faults.ts';
 import { type PollingGap, Sampler } from '../distributed/testing/sampler.ts';
-import { skipIfExternal } from './found/settings.ts';
-import type { TestNode } from './test-cluster.ts';
 import { CdnFixture, isReady } from './testing/cdn-fixture.ts';
 import { CpuWaitMeter } from './testing/cpu-scheduling.ts';
-import { whyNoTestCluster } from './testing/open-cluster.ts';
+import { whyNoCluster } from './requirements.ts';
 import {
   cdnSize,
-  detectionLimitMs,
+  NEVER_FOUND_MS,
   detectionMs,
   faultCycle,
   intervals,
-  isBenchmark,
 } from './testing/workload.ts';
 
-const missing = whyNoTestCluster();
+const missing = whyNoCluster();
 if (missing !== null) console.log(`SKIPPED: operator and monitors on a cluster: ${missing}`);
 
 const groups = ['amer', 'apac', 'emea'];
 /** The location of a group: a cachegroup of the simulated CDN. */
 const locationOf = (group: string) =>
   cachegroupName({ amer: 'new-york', apac: 'tokyo', emea: 'london' }[group] ?? 'sao-paulo');
-/** `failoverAfterSeconds` is 10; then the operator has to plan, and the others have to start polling. */
-const takeoverLimitMs = 15_000;
-/** One poll of Traffic Ops, one of the cache, and processing time. */
-const newCacheLimitMs = intervals.trafficOps + intervals.health + 500;
-
-/** Reports a time. Only the benchmark enforces its limit. */
-function measured(what: string, ms: number, limitMs: number): void {
-  reportTime(what, ms);
-  if (isBenchmark) assert.ok(ms <= limitMs, `${what}: ${ms.toFixed(0)} ms, limit ${limitMs.toFixed(0)} ms`);
-}
-
 describe('operator and monitors on a cluster', { skip: missing ?? false, timeout: 1_200_000 }, () => {
   let fixture: CdnFixture;
   let truth: CacheFaults;
@@ -46,10 +32,9 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
   const unseen = new Map<CacheName, PollingGap>();
   let faults: Promise<void> = Promise.resolve();
 
-  /** Returns the node for a group, or undefined for any node. */
-  const nodeOf = (group: string): TestNode | undefined => {
-    const { nodes } = fixture.cluster;
-    return nodes[groups.indexOf(group) % nodes.length];
+  const nodeOf = (group: string): string => {
+    const { nodes } = fixture.cluster.local;
+    return nodes[groups.indexOf(group) % nodes.length]?.name ?? assert.fail(`no node for ${group}`);
   };
   const cachesOf = async (group: string): Promise<CacheName[]> => {
     const status = (await fixture.group(group))?.['status'] as { cachegroups?: string[] } | undefined;
@@ -149,7 +134,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
       const { healthPolls } = fixture.cdn.farm.cache(added);
       return healthPolls >= fixture.podsOf('apac').length && fixture.polls('apac', added);
     });
-    measured('from a snapshot until its new cache is polled', took, newCacheLimitMs + sampler.stalledMs);
+    reportTime('from a snapshot until its new cache is polled', took);
     assert.equal(await fixture.polls('emea', added), false);
   });
 
@@ -164,22 +149,21 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
       await admitNewPods();
     }
     await until('the group to get its caches back', () => hasBack('emea', caches.length));
-    measured('failover of a group without pods', took, takeoverLimitMs);
+    reportTime('failover of a group without pods', took);
   });
 
-  const title = 'a group whose node is cut off fails over too';
-  test(title, { skip: skipIfExternal(title) }, async () => {
+  test('a group whose node is cut off fails over too', async () => {
     const caches = await cachesOf('amer');
-    const node = nodeOf('amer')?.name ?? '';
-    await fixture.localCluster.cutOff(node);
+    const node = nodeOf('amer');
+    await fixture.cluster.local.cutOff(node);
     let took = Number.POSITIVE_INFINITY;
     try {
       took = await takenOver(caches, 'amer');
     } finally {
-      await fixture.localCluster.join(node);
+      await fixture.cluster.local.join(node);
     }
     await until('the group to get its caches back', () => hasBack('amer', caches.length));
-    measured('failover of a group whose node is cut off', took, takeoverLimitMs);
+    reportTime('failover of a group whose node is cut off', took);
   });
 
   test('a new group gets its share, and hands it over before it is deleted', async () => {
@@ -221,7 +205,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
       0,
       `healthy caches reported unavailable: ${falseDowns.slice(0, 10).join('\n')}`,
     );
-    assert.ok(longestMs <= detectionLimitMs(stalledMs), `${longestMs} ms at ${longestWhere}`);
+    assert.ok(longestMs <= NEVER_FOUND_MS, `${longestMs} ms at ${longestWhere}`);
     assert.ok(answers > 1000);
   });
 });

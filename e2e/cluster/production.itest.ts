@@ -6,7 +6,6 @@ import { after, before, describe, test } from 'node:test';
 import { issueCertificate } from '../../common/testing/issue-certificate.ts';
 import type { Change } from '../../monitor/api/web-ui-routes.ts';
 import { ask } from '../../monitor/testing/asking.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { whyNoCluster } from './requirements.ts';
 import { watchFailingCaches } from './testing/faults/router-view.ts';
 import type { GuardedCdn } from './testing/guarded-cdn.ts';
@@ -15,7 +14,7 @@ import type { LocalCluster } from './testing/local-cluster.ts';
 import { createVolumes } from './testing/volumes.ts';
 
 const title = 'the values for production:';
-const skip = skipIfExternal(title) || (whyNoCluster() ?? false);
+const skip = whyNoCluster() ?? false;
 const [clusterIP, servername] = ['198.19.0.12', 'monitor.test'];
 
 describe(title, { skip, timeout: 3_000_000 }, () => {

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { chartFolder } from '../chart/helm.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { whyNoCluster } from './requirements.ts';
 import { guardedRelease, REFUSED } from './testing/guarded-release.ts';
 import type { LocalCluster } from './testing/local-cluster.ts';
 
 const title = 'evictions, rollbacks and a second release:';
-const skip = skipIfExternal(title) || (whyNoCluster() ?? false);
+const skip = whyNoCluster() ?? false;
 
 describe(title, { skip, timeout: 3_000_000 }, () => {
   const release = guardedRelease();

@@ -10,17 +10,16 @@ import { hasOpenssl, SiteAuthority } from '../../sim/sites/certificates.ts';
 import { PollGaps } from '../api/poll-gaps.ts';
 import { chartFolder } from '../chart/helm.ts';
 import { CacheFaults } from '../distributed/testing/cache-faults.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { imageValues } from './image-name.ts';
 import { whyNoCluster } from './requirements.ts';
-import type { HttpGet } from './test-cluster.ts';
+import type { HttpGet } from './testing/local-cluster.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
 import { RouterView } from './testing/faults/router-view.ts';
 import { LocalCluster } from './testing/local-cluster.ts';
 import { intervals } from './testing/workload.ts';
 
 const title = 'two releases as sites on different nodes, while a router reads london:';
-const skip = skipIfExternal(title) || (whyNoCluster() ?? (hasOpenssl() ? false : 'openssl is missing'));
+const skip = whyNoCluster() ?? (hasOpenssl() ? false : 'openssl is missing');
 
 /** Each site is a namespace on one node. This machine reaches Services through the first. */
 const nodes = { london: 'node-1', 'new-york': 'node-2' } as const;

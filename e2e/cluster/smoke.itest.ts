@@ -7,7 +7,6 @@ import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { chartFolder } from '../chart/helm.ts';
 import { commandsOf } from '../documents/runners.ts';
 import { kubernetesVersions } from '../tools/programs.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { imageValues } from './image-name.ts';
 import { programArchive } from './program-image.ts';
 import { whyNoCluster } from './requirements.ts';
@@ -36,7 +35,7 @@ let archive: Promise<string> | null = null;
 
 for (const version of kubernetesVersions) {
   const title = `Kubernetes ${version}: routers get CrStates after helm install, and helm uninstall leaves nothing`;
-  const skip = skipIfExternal(title) || (whyNoCluster(version) ?? false);
+  const skip = whyNoCluster(version) ?? false;
   test(title, { skip }, async () => {
     archive ??= programArchive();
     const image = await archive;

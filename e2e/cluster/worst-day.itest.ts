@@ -7,7 +7,6 @@ import { ask } from '../../monitor/testing/asking.ts';
 import { freePort } from '../../monitor/testing/servers.ts';
 import { nginx } from '../other-caches/cache-programs.ts';
 import { missingNginx } from '../trafficserver/reloadable-nginx.ts';
-import { skipIfExternal } from './found/settings.ts';
 import { whyNoCluster } from './requirements.ts';
 import type { GuardedCdn } from './testing/guarded-cdn.ts';
 import { guardedRelease } from './testing/guarded-release.ts';
@@ -16,7 +15,7 @@ import { createVolumes } from './testing/volumes.ts';
 import { untilWebUi } from './testing/web-ui.ts';
 
 const title = 'the worst day:';
-const skip = skipIfExternal(title) || (whyNoCluster() ?? missingNginx ?? false);
+const skip = whyNoCluster() ?? missingNginx ?? false;
 const PODS = ['tm-one-0', 'tm-one-1', 'tm-one-2', 'tm-two-0'];
 
 describe(title, { skip, timeout: 3_000_000 }, () => {

@@ -1,19 +1,17 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { it, type TestContext } from 'node:test';
+import { after, before, describe, it, type TestContext } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
+import type { Program } from '../../monitor/testing/monitor-child.ts';
 import { read } from '../../monitor/api/reader.ts';
 import { snapshotState } from '../../monitor/api/snapshot-state-route.ts';
-import { releases } from '../../scripts/promises/releases.ts';
 import { freePort } from '../../sim/listening.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
-import { checkOutRelease } from '../cluster/testing/earlier-release.ts';
 import { Fleet } from '../distributed/testing/fleet.ts';
 import { KnownVerdicts } from '../distributed/testing/known-verdicts.ts';
 import { SiteNetwork } from '../distributed/testing/site-network.ts';
-
-const chosen = process.env['EARLIER_RELEASE'];
+import { checkOutLastRelease } from './last-release.ts';
 
 /** Group emea is half upgraded, amer fully, and apac not at all. */
 const OLD = ['emea-0', 'apac-0', 'apac-1'];
@@ -26,14 +24,19 @@ const WORLD = {
   profile: { connectionTimeoutMs: 4000, thresholds: { loadavg: '25.0' } },
 };
 
-for (const commit of chosen === undefined ? releases.slice(-2) : [chosen])
-  it(`monitors of ${commit} and current ones give the same verdicts`, { timeout: 900_000 }, (t) =>
-    runBeside(t, commit),
-  );
+describe('monitors of the last release and current ones', { timeout: 900_000 }, () => {
+  let release: Awaited<ReturnType<typeof checkOutLastRelease>>;
+  const program = (): Program => [process.execPath, join(release.path, 'dist/monitor/main.js')];
+  before(async () => {
+    release = await checkOutLastRelease();
+  });
+  after(() => release?.remove());
 
-async function runBeside(t: TestContext, commit: string): Promise<void> {
-  const earlier = await checkOutRelease(commit);
-  t.after(() => earlier.remove());
+  it('give the same verdicts', (t) => runBeside(t, program()));
+  it('both hold a snapshot back whose trial fails on only one of them', (t) => closePorts(t, program()));
+});
+
+async function runBeside(t: TestContext, released: Program): Promise<void> {
   const cdn = await SimulatedCdn.start({ world: WORLD });
   t.after(() => cdn.close());
   const network = await SiteNetwork.start(t, cdn);
@@ -48,10 +51,10 @@ async function runBeside(t: TestContext, commit: string): Promise<void> {
     {
       ...{ groups: GROUPS, membersEach: 2, redundancy: 'All' },
       // The other groups may be slow to answer, if this machine is busy.
-      monitorCfg: commit === 'b073774' ? {} : { second_opinion_ms: 30_000 },
+      monitorCfg: { second_opinion_ms: 30_000 },
       trafficOps: new Map([['emea', network.trafficOps]]),
       programOf: (name) =>
-        OLD.includes(name) ? [process.execPath, join(earlier.sources, 'monitor/main.ts')] : undefined,
+        OLD.includes(name) ? released : undefined,
     },
     ownersFrom(0),
   );
@@ -76,19 +79,15 @@ async function runBeside(t: TestContext, commit: string): Promise<void> {
 
   await t.test('while caches fail and recover', failEach);
 
-  // The first release takes a cache down when its owner cannot reach it.
-  if (commit !== 'b073774') {
     await t.test('while another group takes over after a lost path, and hands back', async () => {
       network.set(cachegroup, 'reset');
-      // From 352a3896 on, the old group can take over too, and the one with the faster probes wins.
-      const canOldTakeOver = releases.indexOf(commit) >= releases.indexOf('352a3896');
-      await untilPolledBy('emea,amer', ...(canOldTakeOver ? ['emea,apac'] : []));
+      // The group with the faster probes wins.
+      await untilPolledBy('emea,amer', 'emea,apac');
       await verdicts.change(name, { loadAverage: 60 }, false);
       await verdicts.change(name, { loadAverage: 0.2 }, true);
       network.set(cachegroup, null);
       await untilPolledBy('emea');
     });
-  }
 
   await t.test('while overloaded caches are handed over, and afterwards', async () => {
     for (const one of samples) await verdicts.change(one.name, { loadAverage: 60 }, false);
@@ -97,23 +96,18 @@ async function runBeside(t: TestContext, commit: string): Promise<void> {
     await failEach();
   });
   t.diagnostic(`${await verdicts.stop()} answers read`);
-  await t.test('while a snapshot closes the port of one cachegroup', (step) => {
-    for (const { child } of fleet.monitors) child.signal('SIGKILL');
-    return closePorts(step, commit, earlier.sources);
-  });
 }
 
-async function closePorts(t: TestContext, commit: string, sources: string): Promise<void> {
+async function closePorts(t: TestContext, released: Program): Promise<void> {
   const cdn = await SimulatedCdn.start({ world: { ...WORLD, edges: 6, cachegroups: 2 } });
   t.after(() => cdn.close());
   const groups = ['old', 'current'];
   const cachegroups = [...new Set(cdn.world.caches.map(({ cachegroup }) => cachegroup))];
   const programOf = (name: string) =>
-    name === 'old-0' ? ([process.execPath, join(sources, 'monitor/main.ts')] as const) : undefined;
+    name === 'old-0' ? released : undefined;
   const owners = new Map(groups.map((name, index) => [groupName(name), cachegroups.slice(index, index + 1)]));
   const fleet = await Fleet.start(t, cdn, { groups, membersEach: 1, redundancy: 'All', programOf }, owners);
   await fleet.untilOpen();
-  const { folder } = fleet.monitors.find(({ group }) => group === 'current') ?? assert.fail();
   const { content } = cdn.trafficOps;
   const port = await freePort();
   // The new URL works, so the other group passes its own trial.
@@ -127,23 +121,18 @@ async function closePorts(t: TestContext, commit: string, sources: string): Prom
         ),
       },
     });
-  // Only this release runs a trial, and keeps the result to itself.
-  if (commit === '352a3896') {
-    closeIn(cachegroups[0]);
-    await until('its failure to count', async () => {
-      const { text } = await folder.get(
-        `/api/snapshot-state?trial=${cdn.trafficOps.content.snapshot.stats.date}`,
-      );
-      const { trial } = read(snapshotState, JSON.parse(text));
-      return trial?.results.some(({ monitor, failure }) => monitor === 'old-0' && failure !== null) === true;
+  for (const [index, group] of groups.entries()) {
+    closeIn(cachegroups[index]);
+    const { date } = cdn.trafficOps.content.snapshot.stats;
+    await until(`the failure of ${group}-0 to count on both monitors`, async () => {
+      const answers = fleet.monitors.map(({ folder }) => folder.get(`/api/snapshot-state?trial=${date}`));
+      return (await Promise.all(answers)).every(({ text }) => {
+        const { id, trial } = read(snapshotState, JSON.parse(text));
+        const hasFailed = trial?.results.some((one) => one.monitor === `${group}-0` && one.failure !== null);
+        return hasFailed === true && id !== String(date);
+      });
     });
+    for (const { folder } of fleet.monitors)
+      assert.ok(Object.values(await folder.states()).every(({ isAvailable }) => isAvailable));
   }
-  if (releases.indexOf(commit) > releases.indexOf('352a3896')) return;
-  closeIn(cachegroups[1]);
-  await until('the current monitor to follow the snapshot that the old one serves', async () => {
-    const states = await folder.states();
-    return cdn.world.caches.every(
-      ({ name, cachegroup }) => states[name]?.isAvailable === (cachegroup !== cachegroups[1]),
-    );
-  });
 }

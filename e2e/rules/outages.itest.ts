@@ -37,8 +37,6 @@ interface Outage {
   /** For each alert, one label and all its values. */
   readonly alerts: Readonly<Record<string, readonly [label: string, ...values: string[]]>>;
   readonly tiles: Tiles;
-  /** The monitors also run as a release before 0.5.0, which must give the same result. */
-  readonly alsoOlder?: true;
 }
 
 /** Lets nothing leave these places. With `isTwoWay`, nothing gets in either. */
@@ -66,7 +64,7 @@ const dead = (cachegroup: string): Outage['alerts'] => ({
 });
 
 const outages: readonly Outage[] = [
-  { title: 'a calm CDN', fault: () => {}, alerts: {}, tiles: [1, 0, 0, 0, 0], alsoOlder: true },
+  { title: 'a calm CDN', fault: () => {}, alerts: {}, tiles: [1, 0, 0, 0, 0] },
   {
     title: 'a dead cache',
     fault: (cdn) => change(cdn, 'a1-0', { state: 'silent' }),
@@ -106,7 +104,6 @@ const outages: readonly Outage[] = [
       TrafficMonitorGroupUnreachable: ['group', 'c'],
     },
     tiles: [0.75, 4, 0, 0, 1],
-    alsoOlder: true,
   },
   {
     title: 'a dead cachegroup that a group without egress cannot see',
@@ -119,7 +116,6 @@ const outages: readonly Outage[] = [
       TrafficMonitorCutOff: ['instance', 'c-0'],
     },
     tiles: [0.75, 4, 0, 0, 1],
-    alsoOlder: true,
   },
   {
     title: 'a dead cachegroup whose last states stay on monitors that keep answering routers',
@@ -149,7 +145,6 @@ const outages: readonly Outage[] = [
       TrafficMonitorCutOff: ['instance', 'a-0', 'b-0', 'c-0'],
     },
     tiles: [null, null, 16, null, 3],
-    alsoOlder: true,
   },
   {
     title: 'a lost uplink of monitors that keep answering routers',
@@ -169,7 +164,6 @@ const outages: readonly Outage[] = [
     fault: (cdn) => change(cdn, '', { state: 'silent' }),
     alerts: { TrafficMonitorsDown: ['cdn', CDN], TrafficMonitorCutOff: ['instance', 'a-0', 'b-0', 'c-0'] },
     tiles: [null, null, 16, null, 3],
-    alsoOlder: true,
   },
 ];
 
@@ -251,18 +245,13 @@ for (const outage of outages) {
     await outage.fault(cdn);
     await recording.run(OUTAGE_MINUTES);
 
-    const current = recording.inputSeries().filter(({ series }) => used.has(series.split('{')[0] ?? ''));
-    const older = current.filter(({ series }) => !/^tm_(answers_routers|\w+_unconfirmed)\{/.test(series));
+    const inputs = recording.inputSeries().filter(({ series }) => used.has(series.split('{')[0] ?? ''));
     const queries = expectations(outage).map((one) => ({ ...one, eval_time: `${recording.seconds}s` }));
     const interval = `${SCRAPE_SECONDS}s`;
     assertUnitTest({
       rule_files: filesIn(RULES_DIRECTORY, '.yaml'),
       evaluation_interval: interval,
-      tests: (outage.alsoOlder ? [current, older] : [current]).map((series) => ({
-        interval,
-        input_series: series,
-        promql_expr_test: queries,
-      })),
+      tests: [{ interval, input_series: inputs, promql_expr_test: queries }],
     });
     const names = Object.keys(outage.alerts);
     assert.equal(names.some(pages), names.length > 0, 'an outage pages');

@@ -226,13 +226,12 @@ it('each monitor shows why it refuses routers, and a cache is no monitor', { ski
     { up: 1, tm_gate_open: 1, tm_quorum: 1 },
     { up: 1, tm_gate_open: 1, tm_quorum: 1, tm_cut_off: 1 },
   ];
-  const current = states.map((old, state) => ({
-    ...old,
+  const monitors = states.map((scraped, state) => ({
+    ...scraped,
     ...(state > 0 && { tm_answers_routers: Number(state === 3) }),
   }));
   const cache = { 'up{cache="edge-1"}': 1, 'process_open_fds{cache="edge-1"}': 9 };
   const shown = Object.fromEntries(states.map((_, state) => [`{cdn="cdn1",instance="tm-${state}"}`, state]));
-  for (const monitors of [states, current])
     assertShown([...monitors, cache], { 'Which monitors serve?': shown, 'Open files': {} });
 });
 
@@ -267,8 +266,8 @@ it('a cachegroup is as full as its available caches are, as in the alerts', { sk
     tm_answers_routers: 1,
     'tm_cachegroup_bandwidth_kbps{cachegroup="paris"}': 1000,
     'tm_cachegroup_bandwidth_capacity_kbps{cachegroup="paris"}': 4000,
-    'tm_cachegroup_demand_kbps{cachegroup="paris"}': 1000,
-    'tm_cachegroup_usable_capacity_kbps{cachegroup="paris"}': usable,
+    'tm_cachegroup_traffic_kbps{cachegroup="paris"}': 1000,
+    'tm_cachegroup_traffic_limit_kbps{cachegroup="paris"}': usable,
   });
   assertShown([half(4000), half(0)], { 'Which cachegroups are full?': { '{cachegroup="paris"}': 0.5 } });
 });

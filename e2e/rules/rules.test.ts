@@ -152,13 +152,8 @@ describe('every alert and panel', () => {
   const namesOf = (matches: (expr: string) => boolean): string[] =>
     queries.filter(({ expr }) => matches(expr)).map(({ name }) => name);
 
-  it('decides in the same way whether a monitor answers routers', () => {
-    const definition = '(tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1)';
-    const others = namesOf((expr) =>
-      /tm_answers_routers|tm_gate_open|tm_ready(?!\[)/.test(
-        expr.replace(/\{.*?\}/g, '').replaceAll(definition, ''),
-      ),
-    );
+  it('takes it from tm_answers_routers whether a monitor answers routers', () => {
+    const others = namesOf((expr) => /tm_gate_open|tm_ready(?!\[)/.test(expr.replace(/\{.*?\}/g, '')));
     // These say why a monitor refuses routers.
     assert.deepEqual(others, ['TrafficMonitorGateClosed', 'Which monitors serve?']);
   });

@@ -33,8 +33,7 @@ export const argoCdPackages = [
 export const programSets = {
   api: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl'],
   chart: ['helm'],
-  /** An external cluster needs only the clients. */
-  found: ['kubectl', 'helm'],
+  clients: ['kubectl', 'helm'],
   cluster: [
     'etcd',
     'kube-apiserver',

@@ -38,7 +38,7 @@ export const FLAGS = {
   /** The observation behind a state that no monitor can confirm now. */
   LAST_STATE: 16,
   POLLS_BOTH: 32,
-  /** These two mark scheduled polls. They come with `CHECK`, so that version 0.2.0 lets them lift no overload. */
+  /** These two mark scheduled polls. They come with `CHECK`. */
   LACKS_RATES: 64,
   LACKS_STATISTICS: 128,
 } as const;
@@ -71,12 +71,10 @@ export const reportRequest = named(
       ),
       snapshotDate: integer('The date of its snapshot. The statuses of a newer one are included.'),
       heldBackDate: integer('The same for a snapshot that is held back. Without it, the report has none.'),
-      // Version 0.2.0 sends none.
-      layout: string('The hash of its list of caches. Without it, the changes of all groups are included.'),
+      layout: string('The hash of its list of caches. Without it, the report has no summaries.'),
       wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
       wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
       ownRevision: integer('Set by a member of the same group: `revision` in the last `own`, or 0.'),
-      // Absent up to version 0.4.0.
       knownRuns: atMost(
         MAX_KNOWN_RUNS,
         list(string(), 'The `runsHash` of the summaries whose runs the asking monitor has kept.'),
@@ -193,7 +191,7 @@ export type StartRow = TypeOf<typeof startRow>;
 
 const verdictRow = tuple(
   [{ isAvailable: boolean() }, { ipv4: boolean() }, { ipv6: boolean() }, { status: string() }],
-  // A healthy verdict has no findings, and version 0.2.0 sends none.
+  // A healthy verdict has no findings.
   [{ findings }],
 );
 
@@ -228,7 +226,6 @@ export const observations = object(
       'The healthy caches. A row in `caches` may be newer. Only for a monitor with the same layout.',
     ),
     layout: string('The layout of the summaries.'),
-    // Absent up to version 0.3.0.
     snapshotId: string(
       'The snapshot whose addresses and ports the rows are about, as in `/api/snapshot-state`.',
     ),
@@ -242,7 +239,6 @@ export const observations = object(
       ),
       'The verdicts of `/publish/CrStates?raw`. Only with `ownRevision` and the same layout, and while that route answers.',
     ),
-    // These three are absent up to version 0.4.0.
     beyondAgeMs: natural("The last answer from beyond the sender's uplink. Only for a group that shares it."),
     keyHash: string("The hash of the `key` in the sender's requests. Only in whole reports."),
     uplink: about(

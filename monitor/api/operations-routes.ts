@@ -65,7 +65,7 @@ const facts = named(
     heardMs: timeMs('The time at which it reported this'),
     isCurrent: boolean('False if this is only its last known state.'),
   }),
-  'What a monitor reports of itself. Go monitors and versions before 0.5.0 report nothing.',
+  'What a monitor reports of itself. Go monitors report nothing.',
 );
 
 const member = named(

@@ -12,7 +12,7 @@ export const NEWS_ROUTE = '/api/verdict-news';
 /** Asks for findings in `/publish/CrStates?raw`. It is a header, so that the URL stays that of the Go monitor. */
 export const FINDINGS_HEADER = 'tm-findings';
 
-/** The routes that a monitor may lack, by its release or by its mode. */
+/** The routes that a Go monitor lacks. One in legacy mode has only some. */
 const IN_BOTH_MODES = [HISTORY_ROUTE, SNAPSHOT_STATE_ROUTE, SECOND_OPINION_ROUTE];
 export const OPTIONAL_ROUTES = [OBSERVATIONS_ROUTE, VALUES_ROUTE, ...IN_BOTH_MODES];
 

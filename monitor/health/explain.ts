@@ -62,7 +62,7 @@ function explainAnswer(cause: PollCause): Explanation {
 export const noted = (cause: Cause, note: string): Cause =>
   described(`${statusText({ cause })}; ${note}`, findingsOf(cause), withNote(explain(cause), note));
 
-/** What monitors send beside a status text. Earlier releases send no `cause`. */
+/** What monitors send beside a status text. */
 export type SentFindings = Findings & { readonly cause?: Explanation | undefined };
 
 export const sentFindings = (cause: Cause): SentFindings => ({ ...findingsOf(cause), cause: explain(cause) });

@@ -74,7 +74,7 @@ export function remainingHold(hold: Hold, protection: Protection, nowMs: number)
   return hold.untilMs > nowMs + limit ? { ...hold, untilMs: nowMs + limit } : hold;
 }
 
-export const ORDINALS = 'first second third fourth fifth sixth seventh eighth ninth tenth'.split(' ');
+const ORDINALS = 'first second third fourth fifth sixth seventh eighth ninth tenth'.split(' ');
 
 /** Returns a text such as `held until 03:12:45 UTC, third overload in 10 min`. */
 export function holdText({ errors, count, firstMs, untilMs }: Hold, nowMs: number): string {

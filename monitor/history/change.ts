@@ -38,5 +38,5 @@ export function noLongerKept({ reason, cause = { summary: reason } }: Reason): R
   };
 }
 
-/** Only verdicts are stored with a cause, and earlier releases have stored none. */
+/** Only verdicts are stored with a cause. Files from before 0.4.0 have none. */
 export const withCause = (change: Change): Change => (isCause(change.subject) ? change : explained(change));

@@ -17,9 +17,6 @@ import { speedOf } from './speed.ts';
 import { timestampOf } from './timestamp.ts';
 import { Unreadable, withPrefix } from './unreadable.ts';
 
-/** @deprecated Kept for formats written for version 0.1.0. Import from `format-api.ts`. */
-export { interfaceOf, readLoadavgLine, readNetDevLine };
-
 /** The default format. */
 export const astats = payloadFormat('astats', readAstats);
 

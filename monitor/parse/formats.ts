@@ -1,4 +1,3 @@
-import { POLLING_FORMATS } from '../../common/traffic-ops/cache-probes.ts';
 import { astats, astatsDsnames } from './astats.ts';
 import { payloadFormat } from './payload-format.ts';
 import { NO_STATS } from './payload-stats.ts';
@@ -40,9 +39,6 @@ export const FORMATS: readonly PayloadFormat[] = [
   noop,
   none,
 ];
-
-// The monitor must not hold back a snapshot for a format that it can read, even if only `FORMATS` lists it.
-for (const { name } of FORMATS) POLLING_FORMATS.add(name);
 
 const BY_NAME: ReadonlyMap<string, PayloadFormat> = new Map([
   ['', astats],

@@ -42,10 +42,9 @@ const MAX_VALUES = 1_000_000;
  * Reads the CrStates of a peer, which may be a Go monitor. Keys are case-insensitive, missing fields are false
  * or empty, and text after the document is ignored.
  *
- * @param wallMs gives the ends of holds their date
  * @throws Unreadable naming the invalid entry
  */
-export function readPeerAnswer(body: Buffer, wallMs = 0): PeerAnswer {
+export function readPeerAnswer(body: Buffer): PeerAnswer {
   const isSmall = body.length <= PART_BYTES;
   const object = isSmall
     ? readJsonObject(body.toString(), body)
@@ -54,7 +53,7 @@ export function readPeerAnswer(body: Buffer, wallMs = 0): PeerAnswer {
   const caches = new Map<CacheName, PeerVerdict>();
   const causes = new Map<string, Cause>();
   // Most caches have one of a few texts, and share its cause.
-  const causeOf = (text: string): Cause => getOrCreate(causes, text, () => parseStatusText(text, wallMs));
+  const causeOf = (text: string): Cause => getOrCreate(causes, text, () => parseStatusText(text));
   const cacheEntries = document.dictionary('caches');
   for (const name of keysOf(cacheEntries)) {
     const opinion = readEntry('caches', name, cacheEntries[name], (entry) => readOpinion(entry, causeOf));
@@ -87,7 +86,7 @@ const readOpinion = (entry: PayloadFields, causeOf: (text: string) => Cause): Pe
   lastPollMs: timeOf(entry.string('lastPoll')),
 });
 
-/** Invalid findings are ignored, because the text has the same facts. */
+/** Go monitors send no findings. Invalid ones are ignored. */
 function readCause(entry: PayloadFields, causeOf: (text: string) => Cause): Cause {
   const text = entry.string('status');
   const sent = entry.raw('findings');

@@ -165,7 +165,6 @@ export class FollowedNames {
 
   #save(): void {
     if (this.#options.onChange === undefined) return;
-    // 0.4.0 takes the last entry of a name for its cache.
     const hosts = this.#hosts.saved.map((one) => ({ ...one, isHost: true }));
     this.#saving = this.#file.write([...hosts, ...this.caches.saved]);
   }

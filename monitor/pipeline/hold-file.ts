@@ -2,8 +2,7 @@ import { type CacheName, cacheName } from '../../common/ids.ts';
 import type { Fields } from '../../common/json/fields.ts';
 import type { Log } from '../../common/log.ts';
 import type { CacheState } from '../health/cache-state.ts';
-import { errorsText, type Hold } from '../health/hold.ts';
-import { sharesIn } from '../health/parse-status-text.ts';
+import { type ErrorShares, errorsText, type Hold } from '../health/hold.ts';
 import { SideFile } from './side-file.ts';
 
 export type Holds = ReadonlyMap<CacheName, Hold>;
@@ -49,3 +48,11 @@ const readHold = (fields: Fields): [CacheName, Hold] => [
     untilMs: fields.number('untilMs'),
   },
 ];
+
+const SHARES = /\((\d+(?:\.\d+)?) % > (\d+(?:\.\d+)?) %, cachegroup (\d+(?:\.\d+)?) %\)/;
+
+/** The file stores the shares as `errorsText` writes them. */
+function sharesIn(errors: string): ErrorShares {
+  const [, share = 100, limit = 0, typical = 0] = SHARES.exec(errors) ?? [];
+  return { share: Number(share) / 100, typicalShare: Number(typical) / 100, limitPercent: Number(limit) };
+}

@@ -54,7 +54,7 @@ export function shownValues(served: Served, state: CacheState): ShownValues {
   if (!served.settings().monitor.statPolling) return values;
   return {
     ...values,
-    // With stat polling, the statistics are newer and not rounded, and earlier releases send them too.
+    // With stat polling, the statistics are newer and not rounded.
     kbps: (isPolledLocally(state) ? null : reportedKbps(served, state)) ?? values.kbps,
     capacityKbps: values.capacityKbps || traffic.of(name).monitoredKbps,
     fastestKbps: traffic.capacityKbps(name),

@@ -46,7 +46,7 @@ export class ChangeNotifications {
     if (this.#streams.size > 0) this.#scheduleSend(BURST);
   }
 
-  /** Sends a line of JSON in the field `news`, which earlier releases and other clients of the stream ignore. */
+  /** Sends a line of JSON in the field `news`, which other clients of the stream ignore. */
   sendNews(line: string): void {
     this.#streams.write(`news: ${line}\n\n`);
   }

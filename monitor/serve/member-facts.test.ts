@@ -37,8 +37,8 @@ describe('the facts of a member', () => {
     }));
 
   for (const [title, facts, contact, isCurrent] of [
-    ['are absent for an older release', undefined, {}, undefined],
-    ['are dropped if an older release has replaced it', heard(DATE, FACTS_EXPIRE_MS), {}, undefined],
+    ['are absent for a Go monitor', undefined, {}, undefined],
+    ['are dropped if a Go monitor has replaced it', heard(DATE, FACTS_EXPIRE_MS), {}, undefined],
     ['are old as soon as its requests fail', heard(DATE, 2000), failingFor(1000), false],
     ['stay current if it reports while its requests fail', heard(DATE, 2000), failingFor(9000), true],
     ['are old once it stops reporting too', heard(DATE, FACTS_EXPIRE_MS), failingFor(90_000), false],

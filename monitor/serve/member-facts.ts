@@ -48,7 +48,7 @@ export function withFacts<Group extends MonitorGroup>(
         member,
         source,
       );
-      // It responds but sends no facts, so an older release may have replaced it.
+      // It responds but sends no facts, so a Go monitor may have replaced it.
       return known.facts?.isCurrent || member.error !== null ? { ...member, ...known } : member;
     });
     return { ...group, members };

@@ -39,7 +39,7 @@ it("capacity counts the monitored interfaces, except on Go's routes", () => {
   assert.equal(values.goCapacityKbps(), '100000000');
 });
 
-it("the capacity of another monitor's cache comes from its report, also from an older version", () => {
+it("the capacity of another monitor's cache comes from its report", () => {
   const { states } = monitorOf([cacheServer(cache)]);
   const traffic = new CacheTraffic();
   const served = {

@@ -15,16 +15,14 @@ export type SharedValues = ReturnType<typeof sharedValues>;
 export function sharedValues({ states, combined, statistics, settings }: Served) {
   const hasStatPolling = (): boolean => settings().monitor.statPolling;
   const { traffic } = statistics;
-  // Version 0.1.0 already reports the fastest interface as `monitoredKbps`.
-  const unreportedKbps = ({ monitored: { name } }: CacheState): number =>
-    traffic.of(name).monitoredKbps > 0 ? 0 : traffic.capacityKbps(name);
+  const fastestKbps = ({ monitored }: CacheState): number => traffic.capacityKbps(monitored.name);
   return {
     isAvailable: ({ monitored }: CacheState): boolean => combined.get(monitored.name)?.isAvailable ?? false,
     bandwidthKbps: (): string =>
       hasStatPolling() ? traffic.totalKbps.toFixed(6) : bandwidthKbps(states.sorted),
     capacityKbps: (): number =>
       hasStatPolling()
-        ? traffic.totalMonitoredKbps + sum(states.sorted.filter(isUnmonitored), unreportedKbps)
+        ? traffic.totalMonitoredKbps + sum(states.sorted.filter(isUnmonitored), fastestKbps)
         : sum(states.sorted, ownCapacityKbps),
     goCapacityKbps: (): string =>
       hasStatPolling() ? String(int64(traffic.totalCapacityKbps)) : capacityKbps(states.sorted),

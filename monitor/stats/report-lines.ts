@@ -23,7 +23,7 @@ const texts = new WeakMap<CacheReport, string>();
 
 /**
  * Encodes a report as `[cache, from, polledMs, isReporting, outBytesPerSecond, capacityKbps, services]`,
- * followed by `monitoredKbps` if that differs from `capacityKbps`. Older monitors ignore it and never send it.
+ * followed by `monitoredKbps` if that differs from `capacityKbps`.
  * `polledMs` is on the sender's clock. Each delivery service has the values of `counters`, as strings if a
  * number would lose digits, followed by the rates of the first five.
  */

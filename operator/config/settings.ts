@@ -48,7 +48,6 @@ export const VARIABLES = {
   CDN: optional,
   POD_NAME: required('this process in leader elections'),
   LEASE_NAME: optional,
-  FORMER_LEASE_NAME: optional,
   // Short, so that groups take over soon if the leader's node dies. Long enough to outlast a busy API server.
   LEADER_LEASE_SECONDS: seconds('10', 2, 300),
   MONITOR_LEASE_SECONDS: seconds('10', 2, 300),
@@ -128,7 +127,6 @@ export function readSettings(environment: Environment) {
     identity: read('POD_NAME'),
     // Operators of different CDNs in one namespace need separate leader elections.
     leaseName: read('LEASE_NAME') ?? `traffic-monitor-operator${cdn === null ? '' : `-${dnsLabel(cdn, 38)}`}`,
-    formerLeaseName: read('FORMER_LEASE_NAME'),
     leaderLeaseMs: read('LEADER_LEASE_SECONDS'),
     monitorLeaseMs: read('MONITOR_LEASE_SECONDS'),
     serviceAccount: read('SERVICE_ACCOUNT'),

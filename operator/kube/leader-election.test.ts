@@ -28,7 +28,6 @@ function candidate(
     api: new KubeApi({ transport, limit: null }),
     namespace: NAMESPACE,
     name: 'leader',
-    formerName: 'former-leader',
     identity,
     log,
     owner: async () => owner,
@@ -65,43 +64,6 @@ describe('leader election', () => {
     const owner = { apiVersion: 'v1', kind: 'ServiceAccount', name: 'operator', uid: 'u-1' };
     await candidate(t, server, 'a', owner).start();
     assert.deepEqual(server.objects.get(PATH, 'leader')?.metadata?.ownerReferences, [owner]);
-  });
-
-  test('waits while an operator of an earlier release leads, and for the end of its Lease if it dies', async (t) => {
-    const { server } = await fakeApi(t);
-    const old = { holderIdentity: 'old', leaseDurationSeconds: 10, renewTime: '1' };
-    server.objects.put(PATH, { metadata: { name: 'former-leader' }, ...{ spec: old } });
-    const a = candidate(t, server, 'a');
-    await a.start();
-    await a.pass(8);
-    server.objects.put(PATH, {
-      metadata: { name: 'former-leader' },
-      ...{ spec: { ...old, renewTime: '2' } },
-    });
-    await a.pass(10);
-    assert.deepEqual(a.callbacks, []);
-    await a.pass(4);
-    assert.deepEqual(a.callbacks, ['elected']);
-    assert.equal(server.objects.get(PATH, 'former-leader'), undefined);
-  });
-
-  test('waits a moment after such an operator has ended, because another one may take its Lease', async (t) => {
-    const { server } = await fakeApi(t);
-    const put = (holderIdentity: string) =>
-      server.objects.put(PATH, {
-        metadata: { name: 'former-leader' },
-        ...{ spec: { holderIdentity, leaseDurationSeconds: 1, renewTime: '1' } },
-      });
-    put('');
-    const a = candidate(t, server, 'a');
-    await a.start();
-    await a.pass(2);
-    put('other');
-    put('');
-    await a.pass(4);
-    assert.deepEqual(a.callbacks, []);
-    await a.pass(4);
-    assert.deepEqual(a.callbacks, ['elected']);
   });
 
   test('makes the first candidate the leader, which renews every two seconds', async (t) => {

@@ -18,8 +18,6 @@ export interface LeaderElectionOptions {
   readonly namespace: string;
   /** The name of the Lease. */
   readonly name: string;
-  /** The Lease's name in earlier releases. While that Lease is held, this process does not become leader. */
-  readonly formerName?: string | null;
   /** Identifies this process. It must be unique forever: no later process may reuse it. */
   readonly identity: string;
   readonly log: Log;
@@ -48,9 +46,6 @@ export interface ElectionTiming {
   readonly retryMs: number;
 }
 
-/** If a leader of an earlier release releases its Lease, its standby acquires it within this time. */
-const REACQUIRE_MS = 5000;
-
 const TIMING: ElectionTiming = { leaseMs: 15_000, renewMs: 10_000, retryMs: 2000 };
 
 /** Makes one of several processes the leader: the one that holds a Lease and keeps renewing it. */
@@ -62,7 +57,6 @@ export class LeaderElection {
   readonly #stop = new AbortController();
   readonly #logThrottle = new LogThrottle();
   #observed: Observed | null = null;
-  #observedFormer: Observed | null = null;
   /** Start of the last successful renewal, which is before others saw it, or null if not the leader. */
   #renewedMs: number | null = null;
   #running: Promise<void> | null = null;
@@ -159,13 +153,11 @@ export class LeaderElection {
     const last = this.#observed?.lease;
     // The leader need not read the Lease before renewing it, unless another process has changed it.
     if (this.#renewedMs !== null && last !== undefined && (await this.#renew(last))) return true;
-    const isFormerFree = this.#renewedMs !== null || (await this.#retireFormer());
     let lease: Stored<Lease>;
     try {
       lease = await api.get(LEASES, { namespace, name }, this.#call());
     } catch (error) {
       if (!isNotFound(error)) throw error;
-      if (!isFormerFree) return false;
       const owner = (await this.#options.owner?.()) ?? null;
       const owned = owner === null ? {} : { ownerReferences: [owner] };
       const wanted = { metadata: { name, namespace, ...owned }, spec: this.#spec(null) };
@@ -173,35 +165,9 @@ export class LeaderElection {
       return true;
     }
     this.#observed = observe(this.#observed, lease, this.#clock.now());
-    if (!isFormerFree || !mayTake(this.#observed, identity, this.#clock.now())) return false;
+    if (!mayTake(this.#observed, identity, this.#clock.now())) return false;
     await this.#write(lease);
     return true;
-  }
-
-  /**
-   * Returns true if the former Lease has no holder, and then deletes it, so that later elections need not
-   * wait.
-   */
-  async #retireFormer(): Promise<boolean> {
-    const { api, namespace, formerName: name = null, identity } = this.#options;
-    if (name === null) return true;
-    try {
-      const lease = await api.get(LEASES, { namespace, name }, this.#call());
-      const former = observe(this.#observedFormer, lease, this.#clock.now());
-      this.#observedFormer = former;
-      const isReleased = this.#clock.now() - former.sinceMs >= REACQUIRE_MS;
-      if (!isReleased || !mayTake(former, identity, this.#clock.now())) return false;
-      const { uid, resourceVersion } = lease.metadata;
-      await api.delete(
-        LEASES,
-        { namespace, name },
-        { ...this.#call(), preconditions: { uid, resourceVersion } },
-      );
-      return true;
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-      return true;
-    }
   }
 
   /** Returns false if another process has changed or deleted the Lease. */

@@ -22,9 +22,9 @@ export interface LeaseReport {
   readonly unreachable: readonly CachegroupName[] | null;
   /** Missing if the monitor has no site, or has nothing to report on it yet. */
   readonly site?: SiteReport;
-  /** Missing for monitors up to 0.2.0. */
+  /** Missing if its annotation is missing or invalid, like `diskProblem`. */
   readonly reach?: Reach;
-  /** The file or folder that it cannot use and the cause, or empty if all is well. Missing for older monitors. */
+  /** The file or folder that it cannot use and the cause, or empty if all is well. */
   readonly diskProblem?: string;
 }
 
@@ -59,7 +59,7 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     [REACH]: reachText,
     [DISK]: diskText,
   } = metadata?.annotations ?? {};
-  // After a rollback, an older monitor holds the Lease and never updates the annotations that it does not know.
+  // Annotations that another holder has left behind do not count.
   const isCurrent = unreachableHolder === spec?.holderIdentity;
   const site = isCurrent ? parseSiteReport(siteStatus) : null;
   const reach = parseReach(reachText, spec?.holderIdentity);

@@ -5,7 +5,7 @@ import { type Documents, pollSettingsHash } from '../../common/snapshot/guards/p
 import type { TrialResult } from '../../common/snapshot/guards/poll-trials.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
 import { monitorsTrial, type Tester } from './monitors-trial.ts';
-import { OLDER_REPORT, reportWith } from './testing/lease-reports.ts';
+import { WITHOUT_REACH, reportWith } from './testing/lease-reports.ts';
 
 const fresh = { monitoring: decodeMonitoring(monitoringDocument()), crConfig: {} } as Documents;
 const hash = pollSettingsHash(fresh);
@@ -32,7 +32,7 @@ describe("the operator's trial of a snapshot", () => {
     ],
     ['waits if no monitor has Traffic Ops', [cutOff], 'pending'],
     ['keeps failing while all monitors restart', [{ ...failed, isLive: false }], failure],
-    ['passes if no monitor can try it', [{ report: OLDER_REPORT, isLive: true }], 'passed'],
+    ['passes if no monitor can try it', [{ report: WITHOUT_REACH, isLive: true }], 'passed'],
   ];
   for (const [what, testers, expected] of cases)
     it(what, async () => {

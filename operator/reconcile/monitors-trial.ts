@@ -16,7 +16,6 @@ export const monitorsTrial =
   (testers: () => readonly Tester[]): Trial =>
   async ({ fresh }) => {
     const hash = pollSettingsHash(fresh);
-    // Monitors up to 0.2.0 try nothing.
     const able = testers().flatMap(({ report: { reach }, isLive }) => (reach ? { ...reach, isLive } : []));
     const live = able.filter(({ isLive }) => isLive);
     const asked = live.length > 0 ? live : able;

@@ -6,10 +6,9 @@ import { fakeApi, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import { readSettings } from '../config/settings.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { groupConfigMap, role, statefulSet } from '../resources/manifests.ts';
-import { monitorCfg, opsCfg } from '../resources/monitor-files.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
 import type { ClusterCache } from './cluster-cache.ts';
-import { allowedAccess, checkSecretAllows, filesInUse } from './traffic-ops-access.ts';
+import { allowedAccess, cdnConfigMapsInUse, checkSecretAllows } from './traffic-ops-access.ts';
 
 const settings = readSettings({
   NAMESPACE,
@@ -26,7 +25,6 @@ const planFor = (secretName: string, url: string, more: Partial<TrafficOpsAccess
 interface Written {
   readonly kind: string;
   readonly metadata: { annotations?: Record<string, string> };
-  readonly data: Record<string, string>;
   readonly spec: { readonly template: { readonly metadata: { annotations: Record<string, string> } } };
 }
 
@@ -44,14 +42,6 @@ function running(plans: readonly GroupPlan[], change = (_: Written): void => {})
   return { storeOf: (kind: string) => stores.get(kind), pods: new Store() } as unknown as ClusterCache;
 }
 
-/** The objects as a release without the annotations wrote them. */
-function asBefore({ kind, metadata, data, spec }: Written): void {
-  if (kind === 'ConfigMap') {
-    data['traffic_ops.cfg'] = opsCfg(theirs);
-    delete metadata.annotations;
-  } else spec.template.metadata.annotations = {};
-}
-
 const theirs = planFor('theirs', 'https://theirs.test', { ca: { name: 'ca', key: 'ca.pem' } });
 const foreign = planFor('theirs', 'https://foreign.test');
 
@@ -64,7 +54,6 @@ test('a group may use the URL of the operator, and what the settings allow', () 
 
 for (const [what, cluster] of [
   ['its objects', running([theirs])],
-  ['objects of an earlier release', running([theirs], asBefore)],
   [
     'a StatefulSet without its ConfigMap',
     running([theirs], (object) =>
@@ -112,20 +101,12 @@ test('damaged objects allow nothing', () => {
   assert.equal(allowedAccess({ settings, cluster }, theirs), null);
 });
 
-test('the cfg files stay in the ConfigMap as they are while pods of an earlier release read them', () => {
-  assert.deepEqual(filesInUse(running([theirs], asBefore), foreign).oldFiles, {
-    'traffic_ops.cfg': opsCfg(theirs),
-    'traffic_monitor.cfg': monitorCfg(theirs),
-  });
-  assert.deepEqual(filesInUse(running([theirs]), foreign).oldFiles, {});
-});
-
 test('monitors may read their CDN file until they are replaced', () => {
   const reading = (cdnConfigMap: string) => ({
     ...theirs,
     trafficOps: { ...theirs.trafficOps, cdnConfigMap },
   });
-  const { cdnConfigMaps } = filesInUse(running([reading('old')]), theirs);
+  const cdnConfigMaps = cdnConfigMapsInUse(running([reading('old')]), theirs);
   assert.deepEqual(role(reading('new'), cdnConfigMaps).rules?.[0]?.resourceNames?.slice(1), ['new', 'old']);
 });
 

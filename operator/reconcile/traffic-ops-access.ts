@@ -12,7 +12,7 @@ import { withoutCredentials } from '../../common/url-credentials.ts';
 import type { Wire } from '../api/wire.ts';
 import { SECRETS } from '../kube/kinds.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
-import { ACCESS_ANNOTATION, type InUse } from '../resources/manifests.ts';
+import { ACCESS_ANNOTATION } from '../resources/manifests.ts';
 import { OPS_CFG, TLS_FILES } from '../resources/monitor-files.ts';
 import { groupObjectName, type PodLike } from '../resources/names.ts';
 import { CFG_ANNOTATIONS, CREDENTIALS_VOLUME } from '../resources/pod-template.ts';
@@ -65,44 +65,29 @@ function currentAccess(
   cluster: Pick<ClusterCache, 'storeOf' | 'pods'>,
   place: Place,
 ): TrafficOpsAccess | null {
-  const map = configMapOf(cluster, place);
+  const map = cluster.storeOf(CONFIG_MAPS.kind).get(`${place.namespace}/${groupObjectName(place.name)}`);
   const recorded = parsed<TrafficOpsAccess>(map?.metadata?.annotations?.[ACCESS_ANNOTATION]);
-  return recorded ?? accessOfPods(runningPods(cluster, place).live as Wire<V1StatefulSet> | undefined, map);
+  return recorded ?? accessOfPods(runningPods(cluster, place).live as Wire<V1StatefulSet> | undefined);
 }
 
-/** Returns where a pod gets its snapshots, or null for the pods of the first releases. */
+/** Returns where a pod gets its snapshots, or null if its annotation is missing or damaged. */
 export const sourceOf = ({ metadata }: PodLike) =>
   parsed<Partial<Pick<TrafficOpsAccess, 'url' | 'cdnConfigMap'>>>(
     metadata?.annotations?.[CFG_ANNOTATIONS[OPS_CFG]],
   );
 
-/** Returns the files that the pods of a group read, or would read if they were recreated. These must stay as they are. */
-export function filesInUse(
-  cluster: Pick<ClusterCache, 'storeOf' | 'pods'>,
-  place: Place,
-): Required<Pick<InUse, 'oldFiles' | 'cdnConfigMaps'>> {
+/** Returns the ConfigMaps with the CDN files that the pods of a group read, or would read if they were recreated. */
+export function cdnConfigMapsInUse(cluster: Pick<ClusterCache, 'storeOf' | 'pods'>, place: Place): string[] {
   const { live, pods, record } = runningPods(cluster, place);
   const templates = [(live as Wire<V1StatefulSet> | undefined)?.spec?.template, record?.lastGood?.template];
-  const readers = [...pods, ...templates].filter((reader) => reader !== undefined);
-  const oldFiles = Object.entries(CFG_ANNOTATIONS).flatMap(([file, annotation]) => {
-    const text = configMapOf(cluster, place)?.data?.[file];
-    const isRead = readers.some(({ metadata }) => metadata?.annotations?.[annotation] === undefined);
-    return isRead && text !== undefined ? [[file, text] as const] : [];
-  });
-  return {
-    oldFiles: Object.fromEntries(oldFiles),
-    cdnConfigMaps: readers.flatMap((reader) => sourceOf(reader)?.cdnConfigMap ?? []),
-  };
+  return [...pods, ...templates].flatMap((reader) => (reader && sourceOf(reader)?.cdnConfigMap) ?? []);
 }
 
-/** Reads the access from the pod template, for ConfigMaps of earlier releases and for deleted ones. */
-function accessOfPods(
-  set: Wire<V1StatefulSet> | undefined,
-  map: ConfigMap | undefined,
-): TrafficOpsAccess | null {
+/** Reads the access from the pod template, in case the ConfigMap is deleted or damaged. */
+function accessOfPods(set: Wire<V1StatefulSet> | undefined): TrafficOpsAccess | null {
   const { metadata, spec } = set?.spec?.template ?? {};
   const cfg = parsed<Pick<TrafficOpsAccess, 'url' | 'insecure'> & { clientCertFile?: string }>(
-    metadata?.annotations?.[CFG_ANNOTATIONS[OPS_CFG]] ?? map?.data?.[OPS_CFG],
+    metadata?.annotations?.[CFG_ANNOTATIONS[OPS_CFG]],
   );
   const sources = spec?.volumes?.find(({ name }) => name === CREDENTIALS_VOLUME)?.projected?.sources ?? [];
   const secretName = sources.find(({ secret }) => secret !== undefined)?.secret?.name;
@@ -115,13 +100,6 @@ function accessOfPods(
     insecure: cfg.insecure,
     ca: ca?.name === undefined ? null : { name: ca.name, key: ca.items?.[0]?.key ?? '' },
   };
-}
-
-function configMapOf(
-  cluster: Pick<ClusterCache, 'storeOf'>,
-  { namespace, name }: Place,
-): ConfigMap | undefined {
-  return cluster.storeOf(CONFIG_MAPS.kind).get(`${namespace}/${groupObjectName(name)}`);
 }
 
 /** Returns null if the text is missing or damaged. */

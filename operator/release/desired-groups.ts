@@ -32,7 +32,7 @@ const PARTS = ['annotations', 'labels', 'spec', 'podTemplate', 'metadata', 'serv
  * Removes nulls and empty parts, as `tm.removeUnset` does in the chart. With null, a group removes a value of
  * `groupDefaults`. If an empty part had content before, server-side apply would write null, which the CRD rejects.
  * A pod spec stays as it is, because there null removes a field that the operator sets.
- * The Job cannot leave this to the chart, because a rollback may give it the list of an earlier chart.
+ * The chart does this only for `groupsAsObjects`.
  */
 function withoutUnset(value: DesiredGroup['spec']): DesiredGroup['spec'] {
   const entries = Object.entries(value).flatMap(([key, inner]): [string, unknown][] => {

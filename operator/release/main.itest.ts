@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 
@@ -10,8 +12,17 @@ test('the Job handles SIGTERM itself, because the first process of a container w
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
+  using folder = mkdtempDisposableSync(path.join(tmpdir(), 'tm-job-'));
+  const KUBECONFIG = path.join(folder.path, 'kubeconfig');
+  const kubeconfig = {
+    clusters: [{ name: 'c', cluster: { server: `http://127.0.0.1:${port}` } }],
+    users: [{ name: 'u', user: { token: 't' } }],
+    contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }],
+    'current-context': 'c',
+  };
+  writeFileSync(KUBECONFIG, JSON.stringify({ apiVersion: 'v1', kind: 'Config', ...kubeconfig }));
   const job = spawn(process.execPath, [path.join(import.meta.dirname, 'main.ts'), 'check'], {
-    env: { ROUTER_URL: `http://127.0.0.1:${port}/`, DEADLINE_SECONDS: '300' },
+    env: { KUBECONFIG, RELEASE: 'one', CDN: 'my-cdn', SETTINGS_HASH: 'h', DEADLINE_SECONDS: '300' },
     stdio: 'ignore',
   });
   t.after(() => server.close().closeAllConnections());

@@ -18,7 +18,7 @@ import { checkRollout, waitForGroups } from './rollout.ts';
 import { checkRouterService } from './router-check.ts';
 import { uninstall } from './uninstall.ts';
 
-const usageOf = (command: string): string => `usage: ${command} apply|remove|check|uninstall|wait`;
+const usageOf = (command: string): string => `usage: ${command} apply|check|uninstall|wait`;
 
 const RELEASE: Program = {
   command: 'traffic-monitor-release',
@@ -30,7 +30,6 @@ Runs in the Helm hooks of the chart, which set its environment variables.
   apply           check the release's CDN file, if any, and create and change its groups
   wait            wait until the groups of its CDN are ready
   uninstall       delete the release's groups, unless the release is still installed
-  remove          delete them without that check; for earlier charts
   check           test that no rollout is stuck, and the Service of the routers
   --help, -h      show this text
   --version       show the version
@@ -58,14 +57,16 @@ async function main(args: readonly string[]): Promise<void> {
     case 'apply':
       checkCdnFile();
       return withRelease((release) =>
-        new ReleaseGroups(release).apply(decodeGroups(readFileSync(required('GROUPS_FILE'), 'utf8'))),
+        new ReleaseGroups(release).apply({
+          groups: decodeGroups(readFileSync(required('GROUPS_FILE'), 'utf8')),
+          hash: required('GROUP_LIST_HASH'),
+          owner: required('GROUPS_OWNER') === 'helm' ? 'helm' : 'job',
+        }),
       );
     case 'uninstall':
       return withRelease((release) =>
         uninstall({ ...release, shouldDeleteCrd: process.env['DELETE_CRD'] === 'true' }),
       );
-    case 'remove':
-      return withRelease((release) => new ReleaseGroups(release).remove());
     case 'wait':
       return withRelease((release) => waitForGroups({ ...release, settingsHash: required('SETTINGS_HASH') }));
     case 'check':
@@ -87,17 +88,10 @@ function checkCdnFile(): void {
 }
 
 async function check(): Promise<void> {
-  // Earlier charts set no hash, and give this pod no token. A release without the Service sets no URL.
-  const settingsHash = readVariable(process.env, 'SETTINGS_HASH');
-  if (settingsHash !== null) await withRelease((release) => checkRollout({ ...release, settingsHash }));
-  if (settingsHash !== null && process.env['ROUTER_URL'] === undefined) return;
-  log(
-    await checkRouterService({
-      url: required('ROUTER_URL'),
-      deadlineMs: deadlineMs(),
-      clock: monotonicClock,
-    }),
-  );
+  await withRelease((release) => checkRollout({ ...release, settingsHash: required('SETTINGS_HASH') }));
+  // A release without the Service sets no URL.
+  const url = process.env['ROUTER_URL'];
+  if (url !== undefined) log(await checkRouterService({ url, deadlineMs: deadlineMs(), clock: monotonicClock }));
 }
 
 async function withRelease(work: (release: ReleaseGroupsOptions) => Promise<void>): Promise<void> {
@@ -110,8 +104,6 @@ async function withRelease(work: (release: ReleaseGroupsOptions) => Promise<void
       release: required('RELEASE'),
       cdn: required('CDN'),
       labels: readVariable(process.env, 'COMMON_LABELS'),
-      owner: (['job', 'helm'] as const).find((one) => one === process.env['GROUPS_OWNER']) ?? 'earlier-chart',
-      listHash: process.env['GROUP_LIST_HASH'],
       deadlineMs: deadlineMs(),
       clock: monotonicClock,
       log,

@@ -3,19 +3,17 @@ import { type TestContext, test } from 'node:test';
 import { collectionPath } from '../../common/kube/objects.ts';
 import { type FakeApi, fakeApi } from '../../common/kube/testing/harness.ts';
 import { GROUPS } from '../kube/kinds.ts';
-import { isRetired, RELEASE_LABEL } from '../resources/names.ts';
-import type { DesiredGroup } from './desired-groups.ts';
-import { RefusedError, ReleaseGroups, type ReleaseGroupsOptions } from './release-groups.ts';
+import { GROUP_LIST_ANNOTATION, RELEASE_LABEL } from '../resources/names.ts';
+import { type GroupList, RefusedError, ReleaseGroups } from './release-groups.ts';
 import { impatient } from './testing/impatient-clock.ts';
 
 const groupsPath = collectionPath(GROUPS, 'cdn');
 
-const desired = (...names: readonly string[]): DesiredGroup[] => names.map((name) => ({ name, spec: {} }));
+const desired = (...names: readonly string[]): GroupList => ({ groups: names.map((name) => ({ name, spec: {} })), hash: names.join('+'), owner: 'job' });
 
 /** The logic of the chart's Job for release `my-cdn`. */
-function job({ api }: FakeApi, cdn = 'video', owner: ReleaseGroupsOptions['owner'] = 'job'): ReleaseGroups {
+function job({ api }: FakeApi, cdn = 'video'): ReleaseGroups {
   return new ReleaseGroups({
-    owner,
     api,
     namespace: 'cdn',
     release: 'my-cdn',
@@ -50,30 +48,20 @@ function markDeleted({ server: { objects } }: FakeApi, name: string): void {
 const refused = (words: RegExp) => (error: unknown) =>
   error instanceof RefusedError && words.test(error.message);
 
-const retiredIn = ({ server: { objects } }: FakeApi, name: string): boolean =>
-  isRetired(objects.get(groupsPath, name) ?? {});
+const listsIn = ({ server: { objects } }: FakeApi, ...names: readonly string[]) =>
+  names.map((name) => objects.get(groupsPath, name)?.metadata?.annotations?.[GROUP_LIST_ANNOTATION]);
 
-test('under the chart 0.3.0, groups are created, and those that are no longer wanted are retired', async (t) => {
+test('groups get the hash of their list, and the others are left for the operator to retire', async (t) => {
   const fake = await installed(t, 'emea', 'amer');
   await job(fake).apply(desired('emea', 'apac'));
-  assert.equal(await namesIn(fake), 'emea,amer,apac');
-  assert.deepEqual(
-    ['emea', 'amer', 'apac'].filter((name) => retiredIn(fake, name)),
-    ['amer'],
-  );
+  assert.deepEqual(listsIn(fake, 'emea', 'amer', 'apac'), ['emea+apac', 'emea+amer', 'emea+apac']);
   assert.equal(fake.server.objects.get(groupsPath, 'apac')?.metadata?.labels?.['team'], 'cdn');
 });
 
-test('under an earlier chart, whose operator may not delete groups, the Job deletes them', async (t) => {
+test('if Helm applies the groups, the Job creates none', async (t) => {
   const fake = await installed(t, 'emea', 'amer');
-  await job(fake, 'video', 'earlier-chart').apply(desired('emea', 'apac'));
-  assert.equal(await namesIn(fake), 'emea,apac');
-});
-
-test('if Helm applies the groups of the chart 0.3.0, the Job only retires the others', async (t) => {
-  const fake = await installed(t, 'emea', 'amer');
-  await job(fake, 'video', 'helm').apply(desired('emea', 'apac'));
-  assert.deepEqual([await namesIn(fake), retiredIn(fake, 'amer')], ['emea,amer', true]);
+  await job(fake).apply({ ...desired('emea', 'apac'), owner: 'helm' });
+  assert.equal(await namesIn(fake), 'emea,amer');
 });
 
 test('if one group is refused, no group changes, and the error says what has changed already', async (t) => {
@@ -111,6 +99,7 @@ test('annotations keep Argo CD from deleting the groups, which are in no manifes
     'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
     'meta.helm.sh/release-name': 'my-cdn',
     'meta.helm.sh/release-namespace': 'cdn',
+    [GROUP_LIST_ANNOTATION]: 'emea',
   });
 });
 
@@ -130,12 +119,12 @@ test('the values of another CDN are refused, whatever the names of its groups ar
 test('values without groups are refused until the existing groups are deleted', async (t) => {
   const fake = await installed(t, 'emea', 'amer');
   await assert.rejects(
-    job(fake).apply([]),
+    job(fake).apply(desired()),
     refused(/have no group.* CDN video .*has these groups: emea, amer/),
   );
   assert.equal(await namesIn(fake), 'emea,amer');
   for (const name of ['emea', 'amer']) markDeleted(fake, name);
-  await job(fake).apply([]);
+  await job(fake).apply(desired());
 });
 
 test('if a deleted group is wanted again but still exists, the error says why and what to do', async (t) => {
@@ -164,6 +153,6 @@ test('the error offers to adopt only a group of this CDN that no release has', a
 
 test("an uninstall keeps the groups of another CDN, even if they have the release's label", async (t) => {
   const fake = await installed(t, 'emea');
-  await job(fake, 'software').remove();
+  await job(fake, 'software').remove({ hasOperator: true });
   assert.equal(await namesIn(fake), 'emea');
 });

@@ -23,17 +23,19 @@ export interface ReleaseGroupsOptions {
   readonly cdn: string;
   /** Labels of every group, in addition to those by which the release finds it. */
   readonly labels?: Readonly<Record<string, string>>;
-  /**
-   * `job`, the default: this program applies the groups. `helm`: they are objects of the release. `earlier-chart`: like
-   * `job`, but the operator may not delete groups.
-   */
-  readonly owner?: 'job' | 'helm' | 'earlier-chart';
-  /** The hash of the list by which the operator retires groups. Charts up to 0.3.0 leave that to the Job. */
-  readonly listHash?: string | undefined;
   /** The time limit for the whole command. */
   readonly deadlineMs: number;
   readonly clock: Clock;
   readonly log: (line: string) => void;
+}
+
+/** The groups in the values of a release. */
+export interface GroupList {
+  readonly groups: readonly DesiredGroup[];
+  /** Once all groups of the list have this hash, the operator retires the release's other groups. */
+  readonly hash: string;
+  /** `job`: this program applies the groups. `helm`: they are objects of the release. */
+  readonly owner: 'job' | 'helm';
 }
 
 /** A retry would fail too: the values or the cluster must change first. */
@@ -73,42 +75,27 @@ export class ReleaseGroups {
   }
 
   /**
-   * Creates and changes these groups after a dry run. The release's other groups are then retired.
+   * Creates and changes these groups after a dry run.
    *
    * @throws {RefusedError} if a group is rejected or belongs to another release, or if a CDN would lose all
    * its monitors. The error names all these groups, and no group has been changed
    */
-  async apply(desired: readonly DesiredGroup[]): Promise<void> {
-    const { log, owner, listHash } = this.#options;
+  async apply(list: GroupList): Promise<void> {
+    const { groups, hash, owner } = list;
     const present = await this.#untilKnown();
-    this.#refuseEnd(desired, present);
-    this.#refuseForeign(desired, present);
-    const isDesired = ({ metadata }: Group): boolean => desired.some(({ name }) => name === metadata.name);
-    if (owner === 'helm') for (const group of present.filter(isDesired)) await this.#leaveToHelm(group);
-    else {
-      await this.#untilGone(desired, present);
-      await this.#tryAll(desired);
-      for (const group of desired) {
-        await this.#write(group, false);
-        log(`group ${group.name} applied`);
-      }
+    this.#refuseEnd(groups, present);
+    this.#refuseForeign(groups, present);
+    if (owner === 'helm') {
+      for (const group of present)
+        if (groups.some(({ name }) => name === group.metadata.name)) await this.#leaveToHelm(group);
+      return;
     }
-    if (listHash !== undefined) return;
-    for (const group of this.#ours(present))
-      if (!isLeaving(group.metadata) && !isDesired(group)) await this.#retire(group);
-  }
-
-  /** It applies the annotation with the present spec, so that the Job of any version removes it in a rollback. */
-  async #retire({ metadata: { name, uid }, spec }: Group): Promise<void> {
-    const { log, api, namespace, owner } = this.#options;
-    if (owner === 'earlier-chart') {
-      await api.delete(GROUPS, { namespace, name }, { preconditions: { uid } });
-      return log(`group ${name} deleted: its monitors stop when other groups poll its cachegroups`);
+    await this.#untilGone(groups, present);
+    await this.#tryAll(list);
+    for (const group of groups) {
+      await this.#write(group, hash, false);
+      this.#options.log(`group ${group.name} applied`);
     }
-    // With the uid, a group that the operator has just deleted is not created again.
-    const retirement = { uid, annotations: { [RETIRED_ANNOTATION]: 'true' } };
-    await ignoringGone(this.#write({ name, spec }, false, retirement));
-    log(`group ${name} retired: the operator deletes it when its successors are ready`);
   }
 
   /** Ends a retirement, and gives up all fields without changing them, or Helm could not change them later. */
@@ -137,7 +124,7 @@ export class ReleaseGroups {
    *
    * @param hasOperator false if no operator is left for the CDN, so that there can be no handover
    */
-  async remove({ hasOperator } = { hasOperator: true }): Promise<void> {
+  async remove({ hasOperator }: { readonly hasOperator: boolean }): Promise<void> {
     const { log, api, namespace } = this.#options;
     const present = await this.#list();
     if (present === null) return log('the API server knows no TrafficMonitorGroups: nothing to remove');
@@ -266,11 +253,11 @@ export class ReleaseGroups {
     if (reason !== null) throw new RefusedError(reason);
   }
 
-  async #tryAll(desired: readonly DesiredGroup[]): Promise<void> {
+  async #tryAll({ groups, hash }: GroupList): Promise<void> {
     const refusals: string[] = [];
-    for (const group of desired) {
+    for (const group of groups) {
       try {
-        await this.#write(group, true);
+        await this.#write(group, hash, true);
       } catch (error) {
         if (isDryRunUnsupported(error)) continue;
         if (!isRefusal(error)) throw error;
@@ -284,12 +271,8 @@ export class ReleaseGroups {
     );
   }
 
-  async #write(
-    { name, spec }: DesiredGroup,
-    isDryRun: boolean,
-    more: Partial<Group['metadata']> = {},
-  ): Promise<void> {
-    const { api, namespace, release, cdn, listHash } = this.#options;
+  async #write({ name, spec }: DesiredGroup, hash: string, isDryRun: boolean): Promise<void> {
+    const { api, namespace, release, cdn } = this.#options;
     const labels = {
       ...this.#options.labels,
       'app.kubernetes.io/name': 'traffic-monitor',
@@ -298,13 +281,8 @@ export class ReleaseGroups {
     };
     // With these, Helm adopts the group if it becomes an object of the release.
     const adoption = { 'meta.helm.sh/release-name': release, 'meta.helm.sh/release-namespace': namespace };
-    const annotations = {
-      ...KEPT_BY_ARGO_CD,
-      ...adoption,
-      ...(listHash && { [GROUP_LIST_ANNOTATION]: listHash }),
-      ...more.annotations,
-    };
-    const metadata = { ...more, name, namespace, labels, annotations };
+    const annotations = { ...KEPT_BY_ARGO_CD, ...adoption, [GROUP_LIST_ANNOTATION]: hash };
+    const metadata = { name, namespace, labels, annotations };
     const group = { metadata, spec: { ...spec, cdn } };
     // The type requires all fields, but the API server adds defaults, and validates the values.
     await api.apply(GROUPS, group as unknown as Parameters<typeof api.apply<TrafficMonitorGroup>>[1], {

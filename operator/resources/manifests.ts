@@ -38,8 +38,6 @@ import { groupService, headlessService } from './services.ts';
 export interface InUse {
   /** The current number of monitors, if that is more than the plan has. */
   readonly monitors?: number;
-  /** The cfg files that pods of earlier releases read from the ConfigMap. */
-  readonly oldFiles?: Readonly<Record<string, string>>;
   readonly cdnConfigMaps?: readonly string[];
   readonly unproven?: readonly LeftOut[];
   /** Drains must spare even its only monitor. */
@@ -55,14 +53,14 @@ export function groupManifests(
   assignment: AssignmentDocument | null,
   inUse: InUse = {},
 ): KubeObject[] {
-  const { monitors = plan.replicas, oldFiles, cdnConfigMaps, unproven, isIndispensable } = inUse;
+  const { monitors = plan.replicas, cdnConfigMaps, unproven, isIndispensable } = inUse;
   const current = { ...plan, replicas: monitors };
   return [
     serviceAccount(plan),
     role(current, cdnConfigMaps),
     roleBinding(plan),
     ...Array.from({ length: monitors }, (_, ordinal) => memberLease(plan, ordinal)),
-    groupConfigMap(plan, assignment, oldFiles),
+    groupConfigMap(plan, assignment),
     headlessService(plan),
     groupService(plan),
     // Groups with one monitor share a budget.
@@ -115,7 +113,6 @@ export const ACCESS_ANNOTATION = 'trafficcontrol.cdn/traffic-ops';
 export function groupConfigMap(
   plan: GroupPlan,
   assignment: AssignmentDocument | null,
-  oldFiles?: InUse['oldFiles'],
 ): Wire<V1ConfigMap> {
   return {
     apiVersion: 'v1',
@@ -125,7 +122,6 @@ export function groupConfigMap(
     }),
     data: {
       [MONITOR_CFG]: monitorCfg(plan),
-      ...oldFiles,
       ...(assignment === null ? {} : { [ASSIGNMENT_FILE]: encodeAssignment(assignment) }),
     },
   };

@@ -27,7 +27,6 @@ export interface PodLike {
   readonly metadata?: Pick<ObjectMeta, 'labels' | 'annotations'>;
 }
 
-/** Returns an empty string for the pods of releases up to 0.3.0. */
 export const templateHashOf = ({ metadata }: PodLike): string => metadata?.labels?.[TEMPLATE_LABEL] ?? '';
 
 export const shortHash = (value: unknown): string =>

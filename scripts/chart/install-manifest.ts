@@ -13,7 +13,7 @@ const NAMESPACE = 'traffic-control';
 const RELEASE = 'traffic-monitor';
 
 /** Without `CDN`, the operator manages all CDNs. The others are for the upgrades and Jobs of a release. */
-const DROPPED_VARIABLES: readonly string[] = ['CDN', 'FORMER_LEASE_NAME', 'SETTINGS_HASH'];
+const DROPPED_VARIABLES: readonly string[] = ['CDN', 'SETTINGS_HASH'];
 
 /** Returns the manifest for `kubectl apply`: the chart's defaults, for any CDN and without the Jobs. */
 export function installManifest(helm: string): string {

@@ -1,32 +1,34 @@
 import assert from 'node:assert/strict';
-import fs from 'node:fs';
-import path from 'node:path';
+import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { projectRoot, readProjectFile } from '../project-files.ts';
-import { kindsOfNames, publicNames, type ReadFile } from './public-names.ts';
-import { namesAddedBy } from './released-lists.ts';
-import { releases } from './releases.ts';
+import { lastRelease, removedNames } from './last-release.ts';
+import { kindsOfNames, publicNames } from './public-names.ts';
 
-const readCurrent: ReadFile = (file) =>
-  fs.existsSync(path.join(projectRoot, file)) ? readProjectFile(file) : null;
+const git = (...args: readonly string[]) =>
+  spawnSync('git', args, { cwd: projectRoot, encoding: 'utf8', maxBuffer: 2 ** 26 });
 
-for (const release of releases) {
-  test(`every public name of ${release} still exists`, () => {
-    const current = publicNames(readCurrent);
-    assert.deepEqual(
-      namesAddedBy(release).filter((name) => !current.has(name)),
-      [],
-    );
-  });
-}
+const skip =
+  git('cat-file', '-e', lastRelease).status !== 0 &&
+  `this clone lacks ${lastRelease}; run "git fetch --unshallow --tags"`;
 
-test('the releases have names of every kind', () => {
-  const kinds = releases.flatMap(namesAddedBy).map((line) => line.split(': ')[0]);
-  assert.deepEqual(new Set(kinds), new Set(kindsOfNames));
+const released = skip ? new Set<string>() : publicNames((file) => git('show', `${lastRelease}:${file}`).stdout);
+
+test('the last release has public names of every kind', { skip }, () => {
+  assert.deepEqual(new Set([...released].map((line) => line.split(': ')[0])), new Set(kindsOfNames));
+});
+
+test('they all still exist, except those that are listed as removed', { skip }, () => {
+  assert.deepEqual(released.difference(publicNames(readProjectFile)), new Set(removedNames));
+});
+
+test('the newest section of the changelog has each removed name', () => {
+  const [, newest = ''] = readProjectFile('CHANGELOG.md').split('\n## ');
+  for (const line of removedNames) assert.ok(newest.includes(`${line.split(': ')[1]}\``), line);
 });
 
 for (const [from, to, lost] of [
-  ['"test:quick"', '"test:fast"', 'npm script: test:quick'],
+  ['"demo"', '"show"', 'npm script: demo'],
   [
     '"title": "cachegroup"',
     '"title": "new" }, { "title": "cachegroup"',
@@ -38,8 +40,8 @@ for (const [from, to, lost] of [
   ['failoverAfterSeconds:', 'failoverSeconds:', 'CRD field: v1alpha1 spec.failoverAfterSeconds'],
   [', SimulatedRouter }', ' }', 'export of the simulator: SimulatedRouter'],
 ] as const) {
-  test(`the loss of a name is noticed: ${lost}`, () => {
-    const changed = publicNames((file) => readCurrent(file)?.replaceAll(from, to) ?? null);
-    assert.ok(releases.flatMap(namesAddedBy).includes(lost) && !changed.has(lost));
+  test(`the loss of a name is noticed: ${lost}`, { skip }, () => {
+    const changed = publicNames((file) => readProjectFile(file).replaceAll(from, to));
+    assert.ok(released.has(lost) && !changed.has(lost));
   });
 }

@@ -1,15 +1,12 @@
 /**
  * Reads the names of the public interface from a version's files. Other tests keep the schemas, and the docs' lists of
- * keys and metrics, equal to what the programs do. If a file moves, add its new path and keep the old one.
+ * keys and metrics, equal to what the programs do.
  */
 import { load } from 'js-yaml';
 import { parseSync } from 'rolldown/utils';
 import { fieldsOf, type Schema } from './schema-fields.ts';
 
-/** Returns the text of a file in one version, or null if that version lacks it. */
-export type ReadFile = (file: string) => string | null;
-
-type Source = readonly [kind: string, read: (text: string) => readonly string[], ...files: string[]];
+type Source = readonly [kind: string, read: (text: string) => readonly string[], file: string];
 
 const matches = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map(([, name = '']) => name);
@@ -25,26 +22,21 @@ const flagsInHelp = (text: string): string[] =>
 const keysOfCfg = (file: string) => (text: string) =>
   matches(text.split(`<!-- keys of ${file} -->`)[1]?.split('<!--')[0] ?? '', /^\| `(\w+)`/gm);
 
-/** Reads the OpenAPI description, or the source of a release that has none. */
-const columns = (text: string): string[] =>
-  text.startsWith('{')
-    ? JSON.parse(text).components.schemas.CacheRow.prefixItems.map(({ title }: { title: string }) => title)
-    : matches(/const cacheTableFields = \[(.*?)\]/s.exec(text)?.[1] ?? '', /^ +'(\w+)'/gm);
-
-/** The first release had another order, so only its names are fixed. */
-const positions = (text: string): string[] => columns(text).map((name, index) => `${name} at ${index}`);
+/** The columns of `/api/caches`, which are only appended. */
+const positions = (text: string): string[] =>
+  JSON.parse(text).components.schemas.CacheRow.prefixItems.map(
+    ({ title }: { title: string }, index: number) => `${title} at ${index}`,
+  );
 
 const exportedNames = (text: string): string[] =>
   parseSync('module.ts', text).module.staticExports.flatMap(({ entries }) =>
     entries.flatMap(({ exportName }) => exportName.name ?? []),
   );
 
-/** Version 0.1.0 has its metrics in a table, and later ones in a list. */
 function metrics(text: string): string[] {
-  const rows = text.matchAll(/^\| `(\w+)` \| (?:gauge|counter|histogram) \|([^|]*)/gm);
   const items = text.matchAll(/^- `(\w+)(\{.*?\})?` \((?:gauge|counter|histogram)/gm);
   const ofProcess = text.matchAll(/^`((?:process|nodejs)_\w+)`/gm);
-  return [...rows, ...items, ...ofProcess].flatMap(([, name = '', labels = '']) => [
+  return [...items, ...ofProcess].flatMap(([, name = '', labels = '']) => [
     name,
     ...matches(labels, /(\w+)/g).map((label) => `${name}{${label}}`),
   ]);
@@ -81,34 +73,23 @@ const sources: readonly Source[] = [
   ['npm script', keysOf('scripts'), 'package.json'],
   ['part of npm test', parts, 'scripts/phases.ts'],
   ['flag of the monitor', flagsInHelp, 'monitor/config/arguments.ts'],
-  ['flag of status', flagsInHelp, 'monitor/commands/status/arguments.ts', 'monitor/status/arguments.ts'],
-  ['flag of compare', flagsInHelp, 'monitor/commands/compare/arguments.ts', 'monitor/compare/arguments.ts'],
+  ['flag of status', flagsInHelp, 'monitor/commands/status/arguments.ts'],
+  ['flag of compare', flagsInHelp, 'monitor/commands/compare/arguments.ts'],
   ['flag of the demo', flagsInHelp, 'sim/demo.ts'],
   ['flag of the simulator', flagsInHelp, 'sim/main.ts'],
-  [
-    'key of traffic_monitor.cfg',
+  ['key of traffic_monitor.cfg',
     keysOfCfg('traffic_monitor.cfg'),
     'docs/reference/configuration.md',
-    'docs/configuration.md',
   ],
-  [
-    'key of traffic_ops.cfg',
+  ['key of traffic_ops.cfg',
     keysOfCfg('traffic_ops.cfg'),
     'docs/reference/configuration.md',
-    'docs/configuration.md',
   ],
   ['key of the CDN file', schemaFields, 'schemas/cdn.schema.json'],
   ['key of an assignment', schemaFields, 'docs/assignment.schema.json'],
   ['route', routes, 'schemas/openapi.json'],
-  [
-    'column of /api/caches',
-    columns,
-    'schemas/openapi.json',
-    'monitor/serve/web-ui/caches.ts',
-    'monitor/serve/cache-table.ts',
-  ],
-  ['position in /api/caches', positions, 'schemas/openapi.json', 'monitor/serve/web-ui/caches.ts'],
-  ['metric', metrics, 'docs/reference/metrics.md', 'docs/metrics.md'],
+  ['position in /api/caches', positions, 'schemas/openapi.json'],
+  ['metric', metrics, 'docs/reference/metrics.md'],
   ['chart value', schemaFields, 'helm/traffic-monitor/values.schema.json'],
   ['CRD field', crdFields, 'crds/trafficmonitorgroups.yaml'],
   ['export of the simulator', exportedNames, 'sim/index.ts'],
@@ -118,13 +99,5 @@ const sources: readonly Source[] = [
 export const kindsOfNames: readonly string[] = sources.map(([kind]) => kind);
 
 /** Returns lines such as `npm script: test`. */
-export function publicNames(readFile: ReadFile): ReadonlySet<string> {
-  return new Set(
-    sources.flatMap(([kind, read, ...files]) =>
-      files
-        .flatMap((file) => readFile(file) ?? [])
-        .flatMap((text) => read(text))
-        .map((name) => `${kind}: ${name}`),
-    ),
-  );
-}
+export const publicNames = (readFile: (file: string) => string): ReadonlySet<string> =>
+  new Set(sources.flatMap(([kind, read, file]) => read(readFile(file)).map((name) => `${kind}: ${name}`)));

@@ -21,7 +21,7 @@ export interface PollChanges {
   readonly polled: number;
 }
 
-/** A setting is undefined if it is unset and earlier releases lack it, so that they get the same hash. */
+/** Undefined leaves a setting out of the hash, so that a new, unset one keeps the hash of the last release. */
 type Setting = string | undefined;
 
 /** The parameters that decide how a cache is polled, each with its value. */

@@ -5,10 +5,9 @@ import { chartFolder, type Values } from '../../chart/helm.ts';
 import type { SampledMonitor } from '../../distributed/testing/sampler.ts';
 import type { Cluster } from '../cluster.ts';
 import { imageValues } from '../image-name.ts';
-import type { TestCluster, TestNode } from '../test-cluster.ts';
 import { raisePriority } from './cpu-scheduling.ts';
 import { inventory } from './inventory.ts';
-import { openCluster } from './open-cluster.ts';
+import { LocalCluster } from './local-cluster.ts';
 import { intervals } from './workload.ts';
 
 /** Name of the chart's release. */
@@ -36,7 +35,7 @@ export interface GroupsView {
 
 /** The cluster with a simulated CDN that its pods can reach, and with the operator. */
 export class CdnFixture {
-  readonly cluster: TestCluster;
+  readonly cluster: LocalCluster;
   readonly cdn: SimulatedCdn;
   /** The objects that existed before the test. */
   inventoryBefore: readonly string[] = [];
@@ -45,7 +44,7 @@ export class CdnFixture {
   #looking: Promise<void> = Promise.resolve();
   #installBeganMs = 0;
 
-  private constructor(cluster: TestCluster, cdn: SimulatedCdn) {
+  private constructor(cluster: LocalCluster, cdn: SimulatedCdn) {
     this.cluster = cluster;
     this.cdn = cdn;
   }
@@ -55,7 +54,7 @@ export class CdnFixture {
     size: { readonly edges: number; readonly cachegroups: number },
     more: Values = {},
   ): Promise<CdnFixture> {
-    const cluster = await openCluster();
+    const cluster = await LocalCluster.open();
     raisePriority();
     let cdn: SimulatedCdn | null = null;
     try {
@@ -87,13 +86,6 @@ export class CdnFixture {
 
   get namespace(): string {
     return this.cluster.namespace;
-  }
-
-  /** The local cluster, for node and control plane faults. Throws on an external cluster. */
-  get localCluster(): Cluster {
-    const { local: own } = this.cluster;
-    if (own === null) throw new Error('this step needs a local cluster, not an external one');
-    return own;
   }
 
   /** The start of `helm install`, on the monotonic clock. */
@@ -146,21 +138,18 @@ export class CdnFixture {
   }
 
   #values(more: Values): Values {
-    const { image, needsDefinition } = this.cluster;
+    const { image } = this.cluster;
     const { image: changedImage = {}, ...others } = more;
     return {
       cdn: this.cdn.world.cdn,
       trafficOps: { url: this.cdn.trafficOps.url, existingSecret: 'traffic-ops' },
       image: { ...imageValues(image.name), pullPolicy: image.pullPolicy, ...(changedImage as Values) },
-      imagePullSecrets: image.pullSecrets,
-      crds: { enabled: needsDefinition },
       ...others,
     };
   }
 
-  /** Creates or updates a group, with its pods pinned to `node` if one is given. */
-  async applyGroup(name: string, node: TestNode | undefined, location: CachegroupName): Promise<void> {
-    const placed = node === undefined ? {} : { nodeSelector: { 'kubernetes.io/hostname': node.hostname } };
+  /** Creates or updates a group, with its pods pinned to `node`. */
+  async applyGroup(name: string, node: string, location: CachegroupName): Promise<void> {
     await this.cluster.admin.apply(`${this.#groups}/${name}`, {
       apiVersion: 'trafficcontrol.cdn/v1alpha1',
       kind: 'TrafficMonitorGroup',
@@ -171,7 +160,7 @@ export class CdnFixture {
         replicas: 2,
         failoverAfterSeconds: 10,
         failbackAfterSeconds: 5,
-        podTemplate: { spec: { ...placed, tolerations: unreachable } },
+        podTemplate: { spec: { nodeSelector: { 'kubernetes.io/hostname': node }, tolerations: unreachable } },
       },
     });
   }

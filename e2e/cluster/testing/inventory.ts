@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../api/rest.ts';
-import type { TestCluster } from '../test-cluster.ts';
+import type { LocalCluster } from './local-cluster.ts';
 
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
@@ -26,7 +26,7 @@ const kinds = [
 const everywhere: ReadonlySet<string> = new Set(['ConfigMap kube-root-ca.crt', 'ServiceAccount default']);
 
 /** Lists the objects that a release could leave behind: our CRDs and everything in the namespace. */
-export async function inventory(cluster: TestCluster): Promise<readonly string[]> {
+export async function inventory(cluster: LocalCluster): Promise<readonly string[]> {
   return [...(await objectsWithIds(cluster)).keys()];
 }
 
@@ -34,7 +34,7 @@ export async function inventory(cluster: TestCluster): Promise<readonly string[]
 export async function objectsWithIds({
   admin,
   namespace,
-}: TestCluster): Promise<ReadonlyMap<string, string | undefined>> {
+}: LocalCluster): Promise<ReadonlyMap<string, string | undefined>> {
   const found: (readonly [string, string | undefined])[] = [];
   for (const { metadata } of await admin.list(definitions)) {
     if (metadata.name.endsWith('.trafficcontrol.cdn'))

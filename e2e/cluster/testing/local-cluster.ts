@@ -1,22 +1,23 @@
 import { ask } from '../../../monitor/testing/asking.ts';
-import type { Rest } from '../../api/rest.ts';
+import type { Rest, TextAnswer } from '../../api/rest.ts';
 import { Helm } from '../../chart/helm.ts';
 import type { KubernetesVersion } from '../../tools/programs.ts';
 import { Cluster } from '../cluster.ts';
 import { imageValues } from '../image-name.ts';
 import { programArchive, programImage } from '../program-image.ts';
-import type { ClusterImage, HttpGet, TestCluster, TestNode } from '../test-cluster.ts';
 
 const nextTag = 'e2e-next';
 const UIDS = '--output=custom-columns=UID:.metadata.uid';
 const restricted = { 'pod-security.kubernetes.io/enforce': 'restricted' };
 
+/** Sends requests to one server. Rejects if there is no answer in time. */
+export type HttpGet = (path: string, timeoutMs: number) => Promise<TextAnswer>;
+
 /** The three-node cluster that the tests start on this host. */
-export class LocalCluster implements TestCluster {
+export class LocalCluster {
   readonly local: Cluster;
   readonly namespace = 'cdn';
-  readonly image: ClusterImage = { name: programImage, pullPolicy: 'Never', pullSecrets: [] };
-  readonly needsDefinition = true;
+  readonly image = { name: programImage, pullPolicy: 'Never' } as const;
   readonly helm: Helm;
 
   private constructor(cluster: Cluster) {
@@ -34,10 +35,6 @@ export class LocalCluster implements TestCluster {
 
   get hostAddress(): string {
     return this.local.hostAddress;
-  }
-
-  get nodes(): readonly TestNode[] {
-    return this.local.nodes.map(({ name }) => ({ name, hostname: name }));
   }
 
   get admin(): Rest {
@@ -80,6 +77,7 @@ export class LocalCluster implements TestCluster {
     return host === undefined ? null : (path, timeoutMs) => ask({ host, port, path, timeoutMs });
   }
 
+  /** Returns another name for the same image, to upgrade to. */
   async nextImage(): Promise<string> {
     const next = `${imageValues(programImage).repository}:${nextTag}`;
     await this.local.tagImage(programImage, next);

@@ -1,14 +1,14 @@
 import fs from 'node:fs';
 import { basename } from 'node:path';
 import { clusterFolder } from '../clean-up.ts';
-import type { TestCluster } from '../test-cluster.ts';
+import type { LocalCluster } from './local-cluster.ts';
 
 /**
  * Creates volumes of the class `local` on the second node, because the cluster has no provisioner. Returns their folders.
  * @param source the kubelet changes the owner and mode of a `local` volume, but not of a `hostPath`
  */
 export async function createVolumes(
-  { admin }: Pick<TestCluster, 'admin'>,
+  { admin }: Pick<LocalCluster, 'admin'>,
   count: number,
   source: 'local' | 'hostPath' = 'local',
 ): Promise<readonly string[]> {

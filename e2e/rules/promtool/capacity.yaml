@@ -95,21 +95,20 @@ tests:
               runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
               web_ui: "#caches?cachegroup=paris&sort=use&order=down"
 
-  # From here on, the monitors are of version 0.2.0, and report only link speeds.
   - name: two members poll a share each, and only the sum counts
     interval: 1m
     input_series:
       - {
-          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="a&b c"}',
+          series: 'tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-1", cachegroup="a&b c"}',
           values: "95x20",
         }
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="a&b c"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-1", cachegroup="a&b c"}
         values: "100x20"
       - {
-          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-2", cachegroup="a&b c"}',
+          series: 'tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-2", cachegroup="a&b c"}',
           values: "100x9 855x10",
         }
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-2", cachegroup="a&b c"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-2", cachegroup="a&b c"}
         values: "900x20"
       - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
       - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x20" }
@@ -130,14 +129,14 @@ tests:
     interval: 1m
     input_series:
       - {
-          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}',
+          series: 'tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}',
           values: "600x20",
         }
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "1000x4 500x15"
-      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
         values: "600x7 stale _ 0 600x9"
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
         values: "1000x4 500x2 stale _ 500x10"
       - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
       - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x7 0x2 1x9" }
@@ -156,9 +155,9 @@ tests:
   - name: overloaded caches go down and come back in turn
     interval: 1m
     input_series:
-      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "700 700 700 700 700 700 700 700 700"
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "1000 0 1000 0 1000 0 1000 0 1000"
       - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x8" }
     alert_rule_test:
@@ -176,10 +175,10 @@ tests:
     interval: 1m
     input_series:
       - {
-          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}',
+          series: 'tm_cachegroup_traffic_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}',
           values: "600x20",
         }
-      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+      - series: tm_cachegroup_traffic_limit_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
         values: "0x20"
       - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
     alert_rule_test:

@@ -88,39 +88,3 @@ tests:
               description: Routers send their traffic to the bypass, or refuse it.
               runbook: docs/runbooks/TrafficMonitorDeliveryServicesDown.md
               web_ui: "#services"
-
-  - name: an upgrade during an outage leaves no gap between the unnamed and the named alert
-    interval: 1m
-    input_series:
-      - { series: 'tm_delivery_services_down{cdn="cdn1", instance="tm-1"}', values: "1x20" }
-      - series: tm_delivery_service_down{cdn="cdn1", instance="tm-1", delivery_service="images"}
-        values: "_x5 1x15"
-      - { series: 'tm_delivery_services_down{cdn="cdn1", instance="tm-2"}', values: "1x20" }
-      - series: tm_delivery_service_down{cdn="cdn1", instance="tm-2", delivery_service="images"}
-        values: "_x6 1x14"
-      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x20" }
-      - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x20" }
-    alert_rule_test:
-      - eval_time: 4m
-        alertname: TrafficMonitorDeliveryServicesDown
-        exp_alerts:
-          - &unnamed
-            exp_labels: { severity: critical, cdn: cdn1 }
-            exp_annotations:
-              summary: 1 delivery services of CDN cdn1 are not available.
-              description: Routers send their traffic to the bypass, or refuse it.
-              runbook: docs/runbooks/TrafficMonitorDeliveryServicesDown.md
-              web_ui: "#services"
-      - eval_time: 6m30s
-        alertname: TrafficMonitorDeliveryServicesDown
-        exp_alerts:
-          - *unnamed
-      - eval_time: 7m
-        alertname: TrafficMonitorDeliveryServicesDown
-        exp_alerts:
-          - *unnamed
-          - *images
-      - eval_time: 10m
-        alertname: TrafficMonitorDeliveryServicesDown
-        exp_alerts:
-          - *images

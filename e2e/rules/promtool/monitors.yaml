@@ -9,15 +9,10 @@ tests:
       - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-1"}', values: "1x5 stale _x20 1x30" }
       - { series: 'tm_ready{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
       - { series: 'tm_answers_routers{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
-      # Monitors before 0.5.0. One is not ready, one has no quorum and one is cut off: none serves.
+      # One is not ready for a while, and the other refuses routers for good.
       - { series: 'tm_ready{cdn="cdn2", instance="tm-3"}', values: "1x10 0x17 1x30" }
-      - { series: 'tm_gate_open{cdn="cdn2", instance="tm-3"}', values: "1x10 0x17 1x30" }
-      - { series: 'tm_quorum{cdn="cdn2", instance="tm-3"}', values: "1x60" }
-      - { series: 'tm_gate_open{cdn="cdn2", instance="tm-4"}', values: "1x60" }
-      - { series: 'tm_quorum{cdn="cdn2", instance="tm-4"}', values: "1x10 0x50" }
-      - { series: 'tm_gate_open{cdn="cdn2", instance="tm-6"}', values: "1x60" }
-      - { series: 'tm_quorum{cdn="cdn2", instance="tm-6"}', values: "1x60" }
-      - { series: 'tm_cut_off{cdn="cdn2", instance="tm-6"}', values: "0x10 1x50" }
+      - { series: 'tm_answers_routers{cdn="cdn2", instance="tm-3"}', values: "1x10 0x17 1x30" }
+      - { series: 'tm_answers_routers{cdn="cdn2", instance="tm-4"}', values: "1x10 0x50" }
       # This CDN is healthy all the time.
       - { series: 'tm_ready{cdn="cdn3", instance="tm-5"}', values: "1x60" }
       - { series: 'tm_answers_routers{cdn="cdn3", instance="tm-5"}', values: "1x60" }

@@ -1,6 +1,5 @@
 # Alerts on caches. Every monitor reports the whole CDN, so an alert takes the best value of the monitors that know:
-# - A monitor that refuses routers neither raises nor hides an alert. If all refuse, TrafficMonitorsDown fires. In all
-#   rule files, the part after `tm_answers_routers or` is for monitors before 0.5.0, which lack that metric.
+# - A monitor that refuses routers neither raises nor hides an alert. If all refuse, TrafficMonitorsDown fires.
 # - A monitor does not count for a cachegroup if most of its available caches are unconfirmed. If that leaves no
 #   monitor, TrafficMonitorCachegroupUnconfirmed fires.
 # Targets have the label cdn. Alerts are per namespace, so that a trial release of the same CDN does not affect them.
@@ -12,11 +11,11 @@ groups:
         expr: |
           max by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_available
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) == 0 and min by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_down
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) > 0
         for: 1m
@@ -32,10 +31,10 @@ groups:
         expr: |
           max by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_unconfirmed
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) unless on (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_available
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           )
         for: 2m
@@ -53,7 +52,7 @@ groups:
         expr: |
           min by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_down / (tm_cachegroup_caches_available + tm_cachegroup_caches_down)
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) > 0.25
         for: 5m
@@ -72,14 +71,14 @@ groups:
         expr: |
           (sum by (namespace, cdn) (min by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_down
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           )) >= 5) / max by (namespace, cdn) (
             sum by (namespace, cdn, instance) (tm_cachegroup_caches_available + tm_cachegroup_caches_down)
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) > 0.1 and count by (namespace, cdn) (min by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_down
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) > 0) >= 3
         for: 5m
@@ -92,20 +91,20 @@ groups:
           web_ui: "#caches?state=down"
 
       # One alert for each cache that all monitors name. A cachegroup whose caches they do not name gets one without a
-      # name: monitors name only the first 50, and older versions none.
+      # name: monitors name only the first 50.
       - alert: TrafficMonitorCacheDown
         expr: |
           count by (namespace, cdn, cachegroup, cache) (
             tm_down_cache
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) >= on (namespace, cdn, cachegroup) group_left count by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_down
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) or on (namespace, cdn, cachegroup) min by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_down
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, cachegroup) tm_cachegroup_caches_unconfirmed > tm_cachegroup_caches_available / 2
           ) > 0
         for: 5m
@@ -139,7 +138,7 @@ groups:
         expr: |
           max by (namespace, cdn, cachegroup, cache) (
             max_over_time(tm_flapping_cache_changes[5m])
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           )
         labels:
           severity: warning
@@ -152,32 +151,23 @@ groups:
           web_ui: "#caches?cache={{ $labels.cache | urlquery }}"
 
       # One alert for each delivery service, so that each can be silenced. One more, without a name, fires if more are
-      # down than the 50 that a monitor names, or if a monitor reports no names (an older version). That monitor counts
-      # for longer than "for", so that the named alerts fire before the unnamed one ends.
+      # down than the 50 that a monitor names.
       - alert: TrafficMonitorDeliveryServicesDown
         expr: |
           (
             count by (namespace, cdn, delivery_service) (
               tm_delivery_service_down
-              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+              and on (namespace, instance) tm_answers_routers == 1
             ) >= on (namespace, cdn) group_left count by (namespace, cdn) (
               group by (namespace, cdn, instance) (tm_delivery_service_down)
-              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+              and on (namespace, instance) tm_answers_routers == 1
             ) or min by (namespace, cdn) (
               tm_delivery_services_down
-              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+              and on (namespace, instance) tm_answers_routers == 1
             ) > 50
-            or min by (namespace, cdn) (
-              tm_delivery_services_down
-              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
-            ) and on (namespace, cdn) count_over_time((
-              tm_delivery_services_down > 0
-              and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
-              unless on (namespace, instance) tm_delivery_service_down
-            )[3m:15s])
           ) and on (namespace, cdn) min by (namespace, cdn) (
             tm_delivery_services_down
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) > 0
         for: 2m
         labels:
@@ -195,10 +185,10 @@ groups:
         expr: |
           max by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_available
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) - min by (namespace, cdn, cachegroup) (
             tm_cachegroup_caches_available
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) > 0
         for: 10m
         labels:

@@ -1,19 +1,18 @@
 # Alerts on the bandwidth of cachegroups. A monitor measures only the caches that it polls, so both sides of the ratio
 # are sums over all serving monitors: a cache that several monitors poll counts equally often on both sides. Averages
 # over two minutes keep an alert firing while overloaded caches go down and come back. For a cachegroup without an
-# available cache, TrafficMonitorCachegroupDown fires instead. Monitors before 0.3.0 report only link speeds, which
-# the part after `or` uses.
+# available cache, TrafficMonitorCachegroupDown fires instead.
 groups:
   - name: traffic-monitor-capacity
     rules:
       - alert: TrafficMonitorCachegroupNearlyFull
         expr: |
           sum by (namespace, cdn, cachegroup) (
-            (avg_over_time(tm_cachegroup_traffic_kbps[2m]) or avg_over_time(tm_cachegroup_demand_kbps[2m]))
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            avg_over_time(tm_cachegroup_traffic_kbps[2m])
+            and on (namespace, instance) tm_answers_routers == 1
           ) / (sum by (namespace, cdn, cachegroup) (
-            (avg_over_time(tm_cachegroup_traffic_limit_kbps[2m]) or avg_over_time(tm_cachegroup_usable_capacity_kbps[2m]))
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            avg_over_time(tm_cachegroup_traffic_limit_kbps[2m])
+            and on (namespace, instance) tm_answers_routers == 1
           ) > 0) >= 0.8
         for: 5m
         labels:
@@ -29,11 +28,11 @@ groups:
       - alert: TrafficMonitorCachegroupFull
         expr: |
           sum by (namespace, cdn, cachegroup) (
-            (avg_over_time(tm_cachegroup_traffic_kbps[2m]) or avg_over_time(tm_cachegroup_demand_kbps[2m]))
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            avg_over_time(tm_cachegroup_traffic_kbps[2m])
+            and on (namespace, instance) tm_answers_routers == 1
           ) / (sum by (namespace, cdn, cachegroup) (
-            (avg_over_time(tm_cachegroup_traffic_limit_kbps[2m]) or avg_over_time(tm_cachegroup_usable_capacity_kbps[2m]))
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            avg_over_time(tm_cachegroup_traffic_limit_kbps[2m])
+            and on (namespace, instance) tm_answers_routers == 1
           ) > 0) >= 0.9
         for: 2m
         labels:

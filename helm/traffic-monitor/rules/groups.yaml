@@ -20,7 +20,7 @@ groups:
         expr: |
           min by (namespace, cdn) (
             tm_cachegroups_unassigned
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) > 0
         for: 5m
         labels:
@@ -121,7 +121,7 @@ groups:
         expr: |
           count by (namespace, cdn, group) (
             tm_group_reachable == 0
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
             unless on (namespace, instance, group) tm_group_is_site
           ) > 0
             unless max by (namespace, cdn, group) (tm_operator_group_monitors{state="live"}) == 0
@@ -140,7 +140,7 @@ groups:
           max by (namespace, cdn, group, cachegroup) (
             sum without (up_from) (tm_cachegroup_caches_path_lost)
               * on (namespace, instance) group_left (group) tm_monitor_info
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) > 0
         for: 5m
         labels:
@@ -162,7 +162,7 @@ groups:
         expr: |
           max by (namespace, cdn, group, cachegroup) (
             tm_cachegroup_without_backup
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) == 1
         for: 15m
         labels:

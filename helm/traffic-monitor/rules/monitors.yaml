@@ -6,7 +6,7 @@ groups:
       - alert: TrafficMonitorsDown
         expr: |
           group by (namespace, cdn) (last_over_time(tm_ready[1d]))
-            unless on (namespace, cdn) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            unless on (namespace, cdn) tm_answers_routers == 1
         for: 2m
         labels:
           severity: critical
@@ -25,7 +25,7 @@ groups:
         expr: |
           sum by (namespace, cdn) (rate(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[5m])) < 0.1
             and sum by (namespace, cdn) (increase(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[1d])) > 3600
-            and on (namespace, cdn) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, cdn) tm_answers_routers == 1
             unless on (namespace, cdn) (
               tm_site_silent unless on (namespace, cdn, other_site)
                 label_replace(tm_site_listed, "other_site", "$1", "site", "(.*)")

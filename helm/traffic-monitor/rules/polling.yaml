@@ -37,7 +37,7 @@ groups:
         expr: |
           max by (namespace, cdn, monitor_group, family) (
             tm_ip_family_lost
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           ) == 1
         for: 5m
         labels:

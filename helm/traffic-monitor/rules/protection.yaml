@@ -9,7 +9,7 @@ groups:
         expr: |
           max by (namespace, cdn, cachegroup, cache) (
             max_over_time(tm_outlier_cache_error_ratio[2m])
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           )
         for: 3m
         labels:
@@ -24,7 +24,7 @@ groups:
         expr: |
           max by (namespace, cdn, cachegroup) (
             max_over_time(tm_cachegroup_caches_kept{scope="cachegroup"}[2m])
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           )
         for: 5m
         labels:
@@ -43,7 +43,7 @@ groups:
         expr: |
           sum by (namespace, cdn) (max by (namespace, cdn, cachegroup) (
             max_over_time(tm_cachegroup_caches_kept[1m])
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           )) and on (namespace, cdn) (
             (
               max_over_time(tm_cachegroup_caches_kept{scope="cdn"}[1m])
@@ -51,7 +51,7 @@ groups:
                 / sum by (namespace, cdn, instance) (tm_cachegroup_caches_available + tm_cachegroup_caches_down) > 0.25
                 and count by (namespace, cdn, instance) (max_over_time(tm_cachegroup_caches_kept{scope="cachegroup"}[1m])) >= 3
             )
-            and on (namespace, instance) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+            and on (namespace, instance) tm_answers_routers == 1
           )
         for: 2m
         labels:

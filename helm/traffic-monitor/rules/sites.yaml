@@ -73,7 +73,7 @@ groups:
           ) and on (namespace, cdn) (
             sum by (namespace, cdn) (rate(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[5m])) < 0.1
               and sum by (namespace, cdn) (increase(tm_requests_total{route=~"/publish/CrStates|/api/cache-health.?"}[1d])) > 3600
-              and on (namespace, cdn) (tm_answers_routers or tm_gate_open * tm_quorum unless tm_cut_off == 1) == 1
+              and on (namespace, cdn) tm_answers_routers == 1
           )
         for: 5m
         labels:

@@ -124,9 +124,6 @@ spec:
       fieldPath: spec.serviceAccountName
 - name: CDN
   value: {{ .Values.cdn | quote }}
-# Operators of the first releases use this Lease. They keep leading until the upgrade stops them.
-- name: FORMER_LEASE_NAME
-  value: {{ include "tm.operator" . }}
 - name: MONITOR_IMAGE
   value: {{ include "tm.image" . }}
 - name: MONITOR_IMAGE_PULL_POLICY

@@ -16,7 +16,7 @@ spec:
     trafficcontrol.cdn/cdn: {{ .Values.cdn | quote }}
   ports:
     - { name: http, port: 80, targetPort: web-ui, protocol: TCP }
-    # The rule for "/" uses this one. After a rollback to 0.4.0, port 80 leads to all routes of the monitors.
+    # The Ingress and the HTTPRoute use this one.
     - { name: http-web-ui, port: 8480, targetPort: web-ui, protocol: TCP }
 {{- if $ui.ingress.enabled }}
 ---

@@ -2,8 +2,7 @@
 
 import { bareName } from '../../../common/final-dot.ts';
 import type { Availability } from '../../api/cache-routes.ts';
-import { explained } from '../../health/parse-status-text.ts';
-import { causeText } from '../../ui/page/reasons.ts';
+import { causeIn, causeText } from '../../ui/page/reasons.ts';
 import type {
   CacheDetail,
   CacheHistory,
@@ -28,7 +27,7 @@ type InWords<T> = Omit<T, 'cause'> & { readonly cause: string };
 
 const inWords = <T extends Pick<Change, 'reason' | 'cause'>>(record: T): InWords<T> => ({
   ...record,
-  cause: causeText(explained(record).cause),
+  cause: causeText(causeIn(record)),
 });
 
 export interface CacheReport {
@@ -50,10 +49,6 @@ export interface CacheReport {
   readonly notes: readonly string[];
 }
 
-/** Earlier releases lack these members. */
-type Added = 'familyFailures' | 'limits' | 'peers' | 'polledBy' | 'pollerError' | 'pollerVerdicts';
-type Detail = Omit<CacheDetail, Added | 'health'> & Partial<CacheDetail>;
-
 /** @throws {CommandError} if the monitor does not answer, or the cache does not exist */
 export async function readCacheReport(client: StatusClient, given: string): Promise<CacheReport> {
   const { monitor, groups } = await readMonitor(client);
@@ -62,20 +57,17 @@ export async function readCacheReport(client: StatusClient, given: string): Prom
   const notes: string[] = [];
   const missing = (what: string) => (error: Error) => void notes.push(`no ${what}: ${error.message}`);
   const [detail, history, log] = await Promise.all([
-    client.read<Detail>(`api/cache?name=${name}`, 'isPolledHere'),
+    client.read<CacheDetail>(`api/cache?name=${name}`, 'isPolledHere'),
     client.read<CacheHistory>(`api/cache-history?cache=${name}`, 'polls').catch(missing('polls')),
     client
       .read<{ changes: Change[] }>(`api/changes?only=all&limit=${MAX_CHANGES}&cache=${name}`, 'changes')
       .catch(missing('changes')),
   ]);
   const { fqdn, profile, hasIpv4, hasIpv6, isPolledHere, polledBy, pollerError, health } = detail;
-  const isPolledElsewhere =
-    !isPolledHere && groups.mode === 'distributed' && /^(REPORTED|ADMIN_DOWN)$/i.test(row.status);
-  const problem = pollerError || (isPolledElsewhere && polledBy === undefined && OLDER_MONITOR);
-  if (problem) notes.push(withAdvice(problem, monitor.name, detail, groups));
+  if (pollerError) notes.push(withAdvice(pollerError, monitor.name, detail, groups));
   const measuredBy = isPolledHere ? monitor.name : pollerError ? null : (polledBy?.monitor ?? null);
   const cache =
-    readCaches(table, { isRefusing: monitor.notReady !== null, failures: detail.familyFailures }).find(
+    readCaches(table, detail.familyFailures).find(
       (one) => one.name === row.name,
     ) ?? row;
   return {
@@ -83,7 +75,7 @@ export async function readCacheReport(client: StatusClient, given: string): Prom
     cache: { ...cache, fqdn, profile, hasIpv4, hasIpv6 },
     measuredBy,
     serviceMs: (health?.error === null ? health.serviceMs : null) ?? null,
-    limits: detail.limits ?? detail.thresholds.map(withoutValue),
+    limits: detail.limits,
     verdicts: verdictsOf(monitor.name, detail),
     polls: measuredBy === null ? [] : (history?.polls.slice(-MAX_POLLS).reverse() ?? []),
     changes:
@@ -93,13 +85,11 @@ export async function readCacheReport(client: StatusClient, given: string): Prom
   };
 }
 
-const OLDER_MONITOR = 'this release of the monitor has values and polls only for the caches that it polls';
-
 /** Adds the monitors that may poll the cache to a problem. The monitor that was asked is never one of them. */
 function withAdvice(
   problem: string,
   asked: string,
-  { cachegroup, own, polledBy }: Detail,
+  { cachegroup, own, polledBy }: CacheDetail,
   { groups }: MonitorGroups,
 ): string {
   const owners = groups.filter(({ cachegroups }) => cachegroups.includes(cachegroup));
@@ -139,7 +129,7 @@ async function findCache(
 }
 
 /** Lists each monitor once. What the poller says itself takes precedence over what its peers have heard from it. */
-function verdictsOf(name: string, { own, peers = [], pollerVerdicts = [] }: Detail): CacheReport['verdicts'] {
+function verdictsOf(name: string, { own, peers, pollerVerdicts }: CacheDetail): CacheReport['verdicts'] {
   const all = [
     {
       name,
@@ -154,15 +144,3 @@ function verdictsOf(name: string, { own, peers = [], pollerVerdicts = [] }: Deta
   ];
   return all.filter((one, index) => all.findIndex((other) => other.name === one.name) === index).map(inWords);
 }
-
-const withoutValue = ({ stat, comparator, value }: CacheDetail['thresholds'][number]): Limit => ({
-  kind: 'threshold',
-  name: stat,
-  comparator,
-  // An infinite limit is null here, and its sign is unknown.
-  limit: value as number,
-  value: null,
-  margin: null,
-  result: 'unknown',
-  note: 'this release of the monitor does not serve the value',
-});

@@ -1,5 +1,5 @@
 /** Interprets the rows of `/api/caches`. */
-import { explainText, shortError } from '../../health/parse-status-text.ts';
+import { shortError } from '../../health/parse-status-text.ts';
 import { applyRow, newCache, readRows } from '../../ui/page/cache-rows.ts';
 import { reasonOf as causeOf } from '../../ui/page/cache-texts.ts';
 import { loadsByCachegroup, NEARLY_FULL, useOf } from '../../ui/page/capacity.ts';
@@ -50,24 +50,19 @@ export interface CacheStatus {
 export const isUnconfirmed = ({ state, flags }: CacheStatus): boolean =>
   state === 'available' && flags.includes('unconfirmed');
 
-interface Reading {
-  /** True if the monitor refuses routers. Releases before 0.5.0 do not mark the rows then. */
-  readonly isRefusing?: boolean;
-  /** Those of a single cache that the caller wants. Its row has them only if this monitor polls it. */
-  readonly failures?: CacheDetail['familyFailures'] | undefined;
-}
-
-/** Returns the caches of the table, in its order. */
+/**
+ * Returns the caches of the table, in its order.
+ *
+ * @param failures those of a single cache that the caller wants. Its row has them only if this monitor polls it
+ */
 export function readCaches(
   document: CacheTableDocument,
-  { isRefusing = false, failures }: Reading = {},
+  failures?: CacheDetail['familyFailures'],
 ): readonly CacheStatus[] {
   const disputed = new Set(document.disputed);
-  return readRows(document, explainText).map((listed) => {
+  return readRows(document).map((listed) => {
     const failure = failures && listed.downFamily ? failures[listed.downFamily] : listed.familyFailure;
-    const row = {
-      ...listed,
-      isUnconfirmed: listed.isUnconfirmed || (isRefusing && listed.state === 'available'),
+    const row = { ...listed,
       familyFailure: failure && { shortError: shortError(failure.error), ...failure },
     };
     const { name, type, status } = row;

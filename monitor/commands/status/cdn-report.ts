@@ -28,8 +28,7 @@ export interface MonitorStatus {
   readonly notReady: string | null;
   /** Problems that may make its answers outdated. */
   readonly warnings: readonly string[];
-  /** Null for earlier releases. */
-  readonly routers: Routers | null;
+  readonly routers: Routers;
 }
 
 export interface CdnReport {
@@ -45,11 +44,10 @@ export interface CdnReport {
 export async function readMonitor(
   client: StatusClient,
 ): Promise<{ monitor: MonitorStatus; groups: MonitorGroups }> {
-  const overview = await client.read<Overview>('api/overview', 'closedBecause');
+  const overview = await client.read<Overview>('api/overview', 'refusal');
   const groups = await client.read<MonitorGroups>('api/monitor-groups?brief', 'groups');
-  const { monitor: name, cdn, nowMs, closedBecause, quorumProblem, trafficOpsError, snapshot } = overview;
-  // Releases before 0.5.0 have no `refusal`.
-  const notReady = overview.refusal?.reason ?? closedBecause ?? quorumProblem ?? null;
+  const { monitor: name, cdn, nowMs, refusal, routers, trafficOpsError, snapshot } = overview;
+  const notReady = refusal?.reason ?? null;
   const silent = groups.groups.filter(({ reachable }) => !reachable).map((group) => group.name);
   const warnings = [
     ...(trafficOpsError
@@ -59,25 +57,14 @@ export async function readMonitor(
       : []),
     ...(overview.failedPolls
       ? [
-          `all polls of ${name} fail: ${overview.failedPolls}; ${overview.othersFailing?.length ? `no cache works for ${overview.othersFailing.join(', ')} either` : 'either these caches are all down, or it cannot reach them'}`,
+          `all polls of ${name} fail: ${overview.failedPolls}; ${overview.othersFailing.length ? `no cache works for ${overview.othersFailing.join(', ')} either` : 'either these caches are all down, or it cannot reach them'}`,
         ]
       : []),
     ...(overview.uplinkProblem && notReady === null ? [overview.uplinkProblem] : []),
-    ...(overview.nameProblems ?? []),
+    ...overview.nameProblems,
     ...(silent.length > 0 ? [`these monitor groups do not answer: ${silent.join(', ')}`] : []),
   ];
-  return {
-    monitor: {
-      name,
-      cdn,
-      url: client.shownUrl,
-      nowMs,
-      notReady,
-      warnings,
-      routers: overview.routers ?? null,
-    },
-    groups,
-  };
+  return { monitor: { name, cdn, url: client.shownUrl, nowMs, notReady, warnings, routers }, groups };
 }
 
 /** Reads the table of caches. */
@@ -92,9 +79,8 @@ export async function readCdnReport(
   const { monitor } = await readMonitor(client);
   // A filter gets a current table. The shared one may be seconds older than the monitor's readiness.
   const table = await client.read<CacheTableDocument>('api/caches?state=available,down,unknown', 'rows');
-  const isRefusing = monitor.notReady !== null;
-  const all = readCaches(table, { isRefusing });
-  const chosen = all.length === 0 && isRefusing ? all : inCachegroups(all, cachegroups, monitor.cdn);
+  const all = readCaches(table);
+  const chosen = all.length === 0 && monitor.notReady !== null ? all : inCachegroups(all, cachegroups, monitor.cdn);
   const selected = new Set(chosen.map(({ cachegroup }) => cachegroup));
   return {
     monitor,

@@ -26,15 +26,14 @@ export async function readPastReport(
   at: AtTime,
   { cache, cachegroups, states }: Pick<StatusOptions, 'cache' | 'cachegroups' | 'states'>,
 ): Promise<PastReport> {
-  const { monitor: name, cdn, nowMs } = await client.read<Overview>('api/overview', 'closedBecause');
+  const { monitor: name, cdn, nowMs } = await client.read<Overview>('api/overview', 'refusal');
   const atMs = at(nowMs);
   if (atMs > nowMs)
     throw new CommandError(
       EXIT.usage,
       `--at is ${utc(atMs)}, which is in the future: the clock of ${name} shows ${utc(nowMs)}; times are in UTC unless they have an offset such as +02:00`,
     );
-  const tooOld = `--at needs a monitor of version 0.5.0 or later; upgrade ${name}, ask another one with --url, or look at Events in its web UI`;
-  const moment = await client.read<Moment>(`api/moment?at=${atMs}`, 'coverage', tooOld);
+  const moment = await client.read<Moment>(`api/moment?at=${atMs}`, 'coverage');
   const { coverage, refusal, notes, failovers, lostGroups, servicesDown } = moment;
   if (coverage !== 'recorded' && refusal === null)
     throw new CommandError(EXIT.noAnswer, `${name} has no record of ${utc(atMs)}. ${notes.join(' ')}`);

@@ -81,7 +81,7 @@ function pastStatus(t: TestContext, changes: Partial<Moment> = {}) {
     },
   };
   // What the monitor does now must not colour the past.
-  const routes = { '/api/overview': { closedBecause: 'starting' }, '/api/moment': { ...moment, ...changes } };
+  const routes = { '/api/overview': { refusal: { code: 'not-ready', reason: 'starting' } }, '/api/moment': { ...moment, ...changes } };
   return statusAt(t, fakeMonitor([], routes));
 }
 

@@ -30,7 +30,7 @@ export function cdnLines(
       ({ name, use }) => `Cachegroup ${name} is ${fullText(use)}: ${percent(use)} of its capacity.`,
     ),
     // Requests that get 503 are no good news.
-    ...(routers === null || notReady !== null ? [] : [routersTile({ monitor: name, routers }).sentence]),
+    ...(notReady !== null ? [] : [routersTile({ monitor: name, routers }).sentence]),
     ...cacheTable(caches, nowMs, 'waiting'),
   ];
 }

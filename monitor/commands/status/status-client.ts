@@ -11,7 +11,7 @@ import type { MonitorAddress } from './monitor-address.ts';
 /** More than twice the table of 100,000 caches that are all down. */
 const MAX_BODY_BYTES = 128 * 2 ** 20;
 
-const NOT_A_MONITOR = 'check that this is a monitor, and not the Go one, which lacks this route';
+const NOT_A_MONITOR = 'check that this is a monitor of version 0.5.0 or later, and not the Go one';
 
 export class StatusClient {
   readonly address: MonitorAddress;
@@ -33,13 +33,11 @@ export class StatusClient {
    *
    * @param route has no leading slash
    * @param member one that the document must have
-   * @param ifMissing the advice for a monitor that lacks the route
    * @throws {CommandError} saying what failed and what to do
    */
   async read<Document>(
     route: string,
     member: keyof Document & string,
-    ifMissing = NOT_A_MONITOR,
   ): Promise<Document> {
     const url = new URL(route, this.address.url);
     const failure = (problem: string): CommandError =>
@@ -54,7 +52,7 @@ export class StatusClient {
     const document = status === 200 ? objectIn(text) : null;
     if (document !== null && member in document) return document as Document;
     const problem = status === 200 ? 'unexpected answer' : `status ${status}`;
-    throw failure(`${problem} (${excerpt}); ${status === 200 || status === 404 ? ifMissing : NOT_A_MONITOR}`);
+    throw failure(`${problem} (${excerpt}); ${NOT_A_MONITOR}`);
   }
 
   /** Follows one redirect to HTTPS on the same host, which is what a monitor with `httpsListener` sends. */

@@ -32,7 +32,9 @@ const detail = {
   own: null,
   hasIpv4: true,
   isPolledHere: true,
-  thresholds: [],
+  limits: [],
+  peers: [],
+  pollerVerdicts: [],
 };
 
 describe('status without a cache', () => {
@@ -91,7 +93,7 @@ admin   london      out                    2026-05-07T04:03:01Z  >2m5s  set to A
   });
 
   it('gives no good news from a monitor that knows nothing yet', async (t) => {
-    const overview = { closedBecause: 'no config yet', trafficOpsError: 'refused', snapshot: null };
+    const overview = { refusal: { code: 'not-ready', reason: 'no config yet' }, trafficOpsError: 'refused', snapshot: null };
     const status = await statusAt(t, fakeMonitor([], { '/api/overview': overview }));
     const { exitCode, stdout } = await status('--cachegroup', 'london');
     assert.match(stdout, /^NOT READY: .*: no config yet\nWarning: Traffic Ops: refused\n$/);
@@ -115,7 +117,7 @@ admin   london      out                    2026-05-07T04:03:01Z  >2m5s  set to A
     assert.match(stdout, /^Warning: this monitor seems cut off$/m);
   });
 
-  it('shows the cause that the monitor serves, and reads the text of an earlier release', async (t) => {
+  it('shows the cause that the monitor serves', async (t) => {
     const row = {
       name: 'full',
       state: 'down',
@@ -124,19 +126,15 @@ admin   london      out                    2026-05-07T04:03:01Z  >2m5s  set to A
     const causeOf = async (one: Row) =>
       JSON.parse((await (await statusAt(t, fakeMonitor([one])))('--json')).stdout).caches[0].cause;
     assert.equal(await causeOf({ ...row, cause: { summary: 'as served' } }), 'as served');
-    assert.equal(await causeOf(row), 'maximum bandwidth exceeded: interface eth0:1');
   });
 
-  for (const [release, overview] of [
-    ['0.4.0', { quorumProblem: 'cut off' }],
-    ['0.5.0', { refusal: { code: 'cut-off', reason: 'cut off' } }],
-  ] as const)
-    it(`counts no cache as up while a monitor of ${release} refuses routers`, async (t) => {
+    it('counts no cache as up while the monitor refuses routers', async (t) => {
+      const refusal = { code: 'cut-off', reason: 'cut off' };
       const routers = { ageMs: 0, monitor: 'tm-1', addresses: { count: 1, first: ['127.0.0.1'] } };
-      const routes = { '/api/overview': { ...overview, routers }, '/api/cache': detail };
+      const routes = { '/api/overview': { refusal, routers }, '/api/cache': detail };
       const status = await statusAt(
         t,
-        fakeMonitor([{ name: 'a' }, { name: 'b', isUnconfirmed: true }], routes),
+        fakeMonitor(['a', 'b'].map((name) => ({ name, isUnconfirmed: true })), routes),
       );
       const { exitCode, stdout } = await status();
       assert.match(
@@ -162,7 +160,7 @@ admin   london      out                    2026-05-07T04:03:01Z  >2m5s  set to A
   });
 
   it('is not ready without a quorum', async (t) => {
-    const status = await statusAt(t, fakeMonitor(caches, { '/api/overview': { quorumProblem: 'no peers' } }));
+    const status = await statusAt(t, fakeMonitor(caches, { '/api/overview': { refusal: { code: 'no-quorum', reason: 'no peers' } } }));
     const { exitCode, stdout } = await status();
     assert.match(`${exitCode} ${stdout}`, /^4 NOT READY: .*no peers\nCDN my-cdn/);
   });
@@ -177,10 +175,6 @@ describe('status of a cache', () => {
   for (const [known, advice] of [
     [{}, 'tm-2 or tm-3 or a monitor of site apac, whichever polls the cache'],
     [{ own: { from: 'tm-3' } }, 'tm-3'],
-    [
-      { polledBy: null, pollerError: 'no such route' },
-      'tm-2 or tm-3 or a monitor of site apac, whichever polls the cache',
-    ],
   ] as const)
     it(`names other monitors to ask if it gets no values, given ${JSON.stringify(known)}`, async (t) => {
       const members = ['tm-1', 'tm-2', 'tm-3'].map((name) => ({ name }));
@@ -189,7 +183,7 @@ describe('status of a cache', () => {
         { name: 'apac', cachegroups: ['london'], reachable: true, site: true },
       ];
       const routes = {
-        '/api/cache': { ...detail, isPolledHere: false, ...known },
+        '/api/cache': { ...detail, isPolledHere: false, polledBy: null, pollerError: 'no such route', ...known },
         '/api/monitor-groups': { mode: 'distributed', groups },
       };
       const { exitCode, stdout } = await (await statusAt(t, fakeMonitor(caches, routes)))('DEAD');
@@ -284,7 +278,8 @@ describe('a monitor without a usable answer', () => {
     [404, '404 page not found', /api\/overview: status 404 .*not the Go one/],
     [200, '<html>', /unexpected answer \(<html>\)/],
     [200, 'null', /unexpected answer/],
-    [200, '{"closedBecause":null,"groups":1}', /^cannot interpret/],
+    [200, '{"closedBecause":null}', /unexpected answer .*version 0\.5\.0 or later/],
+    [200, '{"refusal":null,"groups":1}', /^cannot interpret/],
     [401, '', /put a user and password in --url/],
     [503, 'busy', /try again/],
   ] as const)

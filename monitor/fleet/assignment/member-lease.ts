@@ -121,7 +121,7 @@ export class MemberLease {
    * the previous process, so that a restart changes nothing for the operator.
    */
   #trackPaths({ notReadyReason, unreachable }: MemberReport): Record<string, string> {
-    // An older monitor would leave the list behind after a rollback. The operator detects that by the holder.
+    // The operator reads the list only if this names the Lease's holder.
     const holder = { [`${PREFIX}/unreachable-holder`]: this.#options.holder };
     if (notReadyReason !== null) return holder;
     this.#firstReadyMs ??= this.#clock.now();
@@ -196,7 +196,7 @@ function siteText(site: SiteStatus | null): string {
   return JSON.stringify({ ...site, takenOver: site.takenOver.slice(0, MAX_LISTED_CACHEGROUPS), others });
 }
 
-/** It names its holder, because an older monitor would leave it behind after a rollback. */
+/** The operator reads it only if it names the Lease's holder. */
 const reachText = (reach: Reach, holder: string): string =>
   JSON.stringify({ holder, ...reach }, (_, value: unknown) =>
     typeof value === 'string' ? truncate(value) : value,

@@ -16,7 +16,7 @@ export interface OlderMonitorsOptions {
   readonly now?: () => number;
 }
 
-/** The adapter for monitors that send no reports: Go monitors, version 0.1.0 and monitors in legacy mode. */
+/** The adapter for monitors that send no reports: Go monitors and monitors in legacy mode. */
 export class OlderMonitors {
   readonly reader: OlderVerdicts;
   readonly #options: OlderMonitorsOptions;

@@ -1,4 +1,4 @@
-/** Finds out the snapshot of a Go monitor or an earlier release, from the routes that it has. */
+/** Finds out the snapshot of a Go monitor, from the routes that it has. */
 import { cachegroupName, cacheName } from '../../../common/ids.ts';
 import { Fields } from '../../../common/json/fields.ts';
 import type {
@@ -8,10 +8,6 @@ import type {
   TrialState,
 } from '../../api/snapshot-state-route.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
-
-/** The part of the error by which version 0.3.0 reports a failed trial. */
-const FAILED_TRIAL =
-  /the new snapshot changes [^:]{1,300} (\d+) of \d+ tried caches fail that answer today \(([^:]*): /;
 
 /** @param get requests a route of the monitor, and parses the JSON */
 export async function fetchOlderState(
@@ -38,12 +34,10 @@ export async function fetchOlderState(
 
 const dateOf = (entry: Fields): number => entry.object('stats').integer('date');
 
+/** It tries no snapshot, so none fails. */
 function trialOf(monitor: string, entry: Fields): TrialState {
-  const [reason = ''] = String(entry.raw('error')).split(': held back ');
-  const [, lost, cache] = FAILED_TRIAL.exec(reason) ?? [];
-  const failure = cache === undefined ? null : { lost: Number(lost), reason, cache: cacheName(cache) };
-  const result = { monitor, ageMs: 0, cachegroups: [], changesCaches: false, failure };
-  return { id: String(dateOf(entry)), isOpen: failure !== null, results: [result] };
+  const result = { monitor, ageMs: 0, cachegroups: [], changesCaches: false, failure: null };
+  return { id: String(dateOf(entry)), isOpen: false, results: [result] };
 }
 
 function cachesOf(config: Fields): ChangedCaches {

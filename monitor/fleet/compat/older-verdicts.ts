@@ -1,11 +1,10 @@
 import { type GroupName, groupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { type Cause, HEALTHY } from '../../health/cause.ts';
-import { receivedCause, type SentFindings } from '../../health/explain.ts';
+import { HEALTHY } from '../../health/cause.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import { findingsOf } from '../../health/findings.ts';
-import { fetchErrorIn, isAdminDown, parseStatusText } from '../../health/parse-status-text.ts';
+import { fetchErrorIn, isAdminDown } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import type { Address, ObservedCache } from '../verdicts/address.ts';
 import { FAMILIES } from '../verdicts/families.ts';
@@ -83,14 +82,6 @@ export function forReport(one: Observation, address: Address): Observation | nul
   const first = cache.addresses.find(({ family }) => latestOf(cache, family, one.observer) !== undefined);
   return first === address ? { ...one, result: one.verdict.isAvailable ? 'healthy' : 'unhealthy' } : null;
 }
-
-/** Version 0.2.0 sends no layout. It expects all paths, and the changes of every group. */
-export const wantsEverything = ({ layout }: { readonly layout?: string | undefined }): boolean =>
-  layout === undefined;
-
-/** The reports of version 0.2.0 have only the status text. */
-export const causeInReport = (text: string, findings: SentFindings | undefined, wallMs: number): Cause =>
-  findings ? receivedCause(text, findings) : parseStatusText(text, wallMs);
 
 const latestOf = (cache: ObservedCache, family: Family, monitor: MonitorId): Observation | undefined =>
   cache.addresses

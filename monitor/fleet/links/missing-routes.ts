@@ -15,7 +15,7 @@ export class MissingRoutes {
     this.#now = now;
   }
 
-  /** Takes the `ROUTES_HEADER` of a response. Go monitors, releases up to 0.3.0 and proxies send none. */
+  /** Takes the `ROUTES_HEADER` of a response. Go monitors and proxies send none. */
   readAnnouncement(requestUrl: string, header: unknown): void {
     const [, url = '', asked = ''] = /^([^?]*)(\/api\/[^?]*)/.exec(requestUrl) ?? [];
     if (typeof header !== 'string') {

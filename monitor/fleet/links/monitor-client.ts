@@ -201,12 +201,12 @@ export class StatusError extends Error {
   }
 }
 
-/** The other monitor is a Go monitor or an earlier release. */
+/** The other monitor is a Go monitor or in legacy mode, or a proxy blocks the route. */
 export class MissingRouteError extends Error {
   override readonly name = 'MissingRouteError';
 
   constructor() {
-    super('its release is too old to share them');
+    super('it does not share them');
   }
 }
 

@@ -84,7 +84,7 @@ export class MemberVerdicts {
     if (own?.verdicts !== undefined) {
       const caches = new Map<CacheName, PeerVerdict>();
       for (const [row, runs] of own.verdicts) {
-        const verdict = { ...readVerdict(row, timeMs), lastPollMs: null };
+        const verdict = { ...readVerdict(row), lastPollMs: null };
         for (const { name } of layout.cachesIn(runs)) caches.set(name, verdict);
       }
       this.#last.set(member, { revision: own.revision, caches });

@@ -3,9 +3,10 @@
 import { type CacheName, cacheName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { FLAGS } from '../../api/observations-route.ts';
+import { HEALTHY } from '../../health/cause.ts';
+import { receivedCause } from '../../health/explain.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import type { NameHere } from '../../peers/other-snapshots.ts';
-import { causeInReport } from '../compat/older-verdicts.ts';
 import type { ObservedCache } from '../verdicts/address.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Layout } from '../verdicts/layout.ts';
@@ -30,14 +31,13 @@ export interface GroupFinding {
   readonly best: PlainObservation;
 }
 
-/** @param timeMs the time of the report, on its sender's clock */
-export function readVerdict(row: VerdictRow, timeMs: number): Verdict {
+export function readVerdict(row: VerdictRow): Verdict {
   const [isAvailable, ipv4Available, ipv6Available, text, findings] = row;
   return sharedVerdict({
     isAvailable,
     ipv4Available,
     ipv6Available,
-    cause: causeInReport(text, findings, timeMs),
+    cause: findings ? receivedCause(text, findings) : HEALTHY,
   });
 }
 
@@ -85,7 +85,7 @@ export class ReceivedReport {
       ...this.#readMonitor(row),
       unreached: report.unreached?.[at],
     }));
-    this.#verdicts = report.verdicts.map((row) => readVerdict(row, report.timeMs));
+    this.#verdicts = report.verdicts.map(readVerdict);
   }
 
   /** Returns the rows and the summaries that are about caches of this monitor's snapshot. */

@@ -9,7 +9,7 @@ import { sentFindings } from '../../health/explain.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
 import type { Verdict } from '../../health/verdict.ts';
-import { forReport, wantsEverything } from '../compat/older-verdicts.ts';
+import { forReport } from '../compat/older-verdicts.ts';
 import type { Address, ObservedCache } from '../verdicts/address.ts';
 import type { KnownToOthers } from '../verdicts/knowledge.ts';
 import { isAlike, isAnswer, isRoutine, type Observation, perMille } from '../verdicts/observation.ts';
@@ -67,7 +67,7 @@ export class ReportWriter {
     this.#request = request;
     this.#groups = new Set([self.group, ...request.relay]);
     const isSent = (one: Observer): boolean =>
-      wantsEverything(request) || this.#groups.has(one.group) || this.#isAsking(one);
+      this.#groups.has(one.group) || this.#isAsking(one);
     const others = roster.observers.filter(
       (one) => one !== self && known.nowMs - one.heardMs <= FORGET_MS && isSent(one),
     );
@@ -133,7 +133,7 @@ export class ReportWriter {
   }
 
   #add(address: Address): void {
-    const { isWhole, cursor, site } = this.#request;
+    const { isWhole, cursor } = this.#request;
     const { cache, observations, decision } = address;
     const isChanged =
       this.#asked.has(cache) ||
@@ -145,9 +145,7 @@ export class ReportWriter {
     const isEvent = isChanged && (address.eventMs >= cursor || this.#asked.has(cache));
     const isQuiet = !isEvent && observations.every(hasNoBadNews);
     const sent: ObservationRow[] = [];
-    const isThinned =
-      !isChanged && site !== undefined && !this.#hasSummaries && observations.every(isRoutine);
-    for (const one of isThinned ? latestOfEachGroup(observations) : observations) {
+    for (const one of observations) {
       const form = this.#formOf(one, cache, isChanged, isQuiet);
       const shown = form === null ? null : forReport(one, address);
       if (form === 'summary') this.#summarize(address, one);
@@ -237,7 +235,7 @@ export class ReportWriter {
   }
 
   #monitorRows(): MonitorRow[] {
-    const { isWhole, cursor, wantsAnswers, wantsPaths = wantsEverything(this.#request) } = this.#request;
+    const { isWhole, cursor, wantsAnswers, wantsPaths = true } = this.#request;
     const { self, paths: known } = this.#known;
     for (const path of [...known.changedPaths(cursor), ...(isWhole ? known.failingPaths() : [])])
       this.#paths.add(path);
@@ -286,11 +284,6 @@ export class ReportWriter {
 const noSummaries = (): Summary[] => [];
 
 const hasNoBadNews = ({ result, sinceMs }: Observation): boolean => result === 'healthy' && sinceMs === null;
-
-const latestOfEachGroup = (all: readonly Observation[]): readonly Observation[] =>
-  all.filter(
-    (one) => !all.some(({ observer, atMs }) => observer.group === one.observer.group && atMs > one.atMs),
-  );
 
 /** Returns true for a finding that a new poller cannot repeat with its first poll. */
 function outlastsPoller({ result, verdict }: Observation): boolean {

@@ -19,7 +19,7 @@ const hashOf = (key: string): string => createHash('sha256').update(key).digest(
 
 /**
  * Tells the requests of other groups from those of any client that names them. A request shows that a group is alive,
- * which keeps its caches up. Behind NAT or a proxy only the key identifies a monitor, and older ones send none.
+ * which keeps its caches up. Behind NAT or a proxy only the key identifies a monitor.
  */
 export class Senders {
   /** This monitor sends the key only to the addresses in its assignment, and the hash to anyone. */

@@ -8,7 +8,7 @@ import { isUnknownRoute, MissingRouteError } from '../links/monitor-client.ts';
 /** The pause between two requests over one link: while news spreads, while monitors differ, and otherwise. */
 export const PAUSES_MS = { news: 500, differing: 3000, calm: 15_000 } as const;
 
-/** Every monitor gets a request this often, which shows whether it is older. It may have been rolled back. */
+/** Every monitor gets a request this often, which shows whether it is a Go monitor. It may have been rolled back. */
 const MAX_PAUSE_MS = 300_000;
 
 /** A list of 100,000 caches would fit. */
@@ -42,13 +42,13 @@ export interface ContactsConfig {
   /** The members of each link. */
   readonly links: readonly (readonly Member[])[];
   readonly timeoutMs: number;
-  /** The time for which an older monitor may keep the verdict of an old address, without saying so. */
+  /** The time for which a Go monitor may keep the verdict of an old address, without saying so. */
   readonly olderMoveMs: number;
 }
 
-/** Asks one member of each link for the state of its snapshot. Older members pass nothing on, so it asks all of those. */
+/** Asks one member of each link for the state of its snapshot. Go monitors pass nothing on, so it asks all of those. */
 export class Contacts {
-  /** One member of each link, and all older ones. */
+  /** One member of each link, and all Go monitors. */
   current: readonly Contact[] = [];
   readonly #options: ContactsOptions;
   #byName = new Map<string, Contact>();
@@ -102,7 +102,7 @@ export class Contacts {
     });
   }
 
-  /** Returns true for an older monitor. */
+  /** Returns true for a Go monitor. */
   lacksRoute({ url }: Contact): boolean {
     return this.#options.links.missing.has(url, SNAPSHOT_STATE_ROUTE);
   }

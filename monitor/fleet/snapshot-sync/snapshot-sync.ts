@@ -45,8 +45,6 @@ export interface SnapshotSyncOptions extends Pick<MovesOptions, 'states' | 'poll
   readonly log: Log;
   readonly trySample: TrySample;
   readonly awaitsAssignment: () => boolean;
-  /** Returns the date of a newer snapshot that a report has named. Older sites show theirs in no other way. */
-  readonly reportedDateMs: () => number | undefined;
   /** Asks Traffic Ops early. */
   readonly fetchSnapshot: () => void;
   /** Called when `follow` has another result. */
@@ -180,8 +178,7 @@ export class SnapshotSync implements OtherSnapshots {
 
   /** As in `TrafficOpsFeedOptions`. */
   isReleased(id: string): boolean {
-    const isReported = this.#options.reportedDateMs() === 1000 * dateOfId(id);
-    return isReported || id === this.id || this.#contacts.current.some(({ state }) => state?.id === id);
+    return id === this.id || this.#contacts.current.some(({ state }) => state?.id === id);
   }
 
   /** One monitor for each other copy of the CDN file, if copies keep differing. */
@@ -194,16 +191,16 @@ export class SnapshotSync implements OtherSnapshots {
     return this.#contacts.urls;
   }
 
-  /** Returns who tries new addresses of a cache, or null before it is in a plan. Older monitors share no addresses. */
+  /** Returns who tries new addresses of a cache, or null before it is in a plan. Go monitors share no addresses. */
   testerOf(cache: CacheName): Tester | null {
     const [state, contacts] = [this.#options.states.get(cache), this.#contacts.current];
     if (state === undefined) return null;
     if (state.phase === 'online' || state.phase === 'unpollable' || state.monitored.status === 'OFFLINE')
       return 'unconfirmed';
     if (isPolledLocally(state)) return 'here';
-    const isOlder = ({ outcome, state }: Contact) =>
+    const isGo = ({ outcome, state }: Contact) =>
       outcome === 'unknown' || (state !== null && !state.addresses);
-    return contacts.length === 0 || contacts.some(isOlder) ? 'unconfirmed' : 'elsewhere';
+    return contacts.length === 0 || contacts.some(isGo) ? 'unconfirmed' : 'elsewhere';
   }
 
   namesOf(monitor: string, id = this.#contacts.get(monitor)?.provenId): NameHere | null {
@@ -272,7 +269,7 @@ export class SnapshotSync implements OtherSnapshots {
     const ahead = this.#contacts.current.filter(
       (one) => one.outcome === 'answered' && this.#isAhead(one.state),
     );
-    // An older monitor gives the date and the caches in two responses, which may be from different snapshots.
+    // A Go monitor gives the date and the caches in two responses, which may be from different snapshots.
     const current = ahead.filter((one) => !this.#contacts.lacksRoute(one));
     const wantsCaches =
       isOverdue && !this.#isFetchingCaches && (current.length > 0 ? current : ahead).includes(contact);
@@ -360,7 +357,7 @@ export class SnapshotSync implements OtherSnapshots {
   #movedSince(id: string): ((cache: CacheName) => boolean) | null {
     if (id === this.id) return null;
     if (this.#files === null) return this.#caches.movedSince(dateOfId(id));
-    // Older monitors name their file by its time, which says nothing of its content.
+    // A monitor that follows Traffic Ops names its snapshot by a date, which says nothing of a file.
     if (!Number.isNaN(dateOfId(id))) return null;
     const moved = this.#files.movedIn(id);
     return moved === null ? this.#caches.movedSince(0) : (cache) => moved.has(cache);

@@ -19,7 +19,7 @@ import { type CacheState, isPolledLocally, judgedBy } from '../../health/cache-s
 import { type Cause, HEALTHY } from '../../health/cause.ts';
 import { explain } from '../../health/explain.ts';
 import type { PollerState } from '../../health/local-polls.ts';
-import { explained, shortError } from '../../health/parse-status-text.ts';
+import { shortError } from '../../health/parse-status-text.ts';
 import { wholeMs } from '../../health/parsed-poll.ts';
 import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
@@ -251,7 +251,7 @@ export function cacheDetail(query: Query, source: CacheDetailSource, from = NOT_
       capacityKbps: measured.capacityKbps || values.capacityKbps,
       polledBy: from.polledBy,
       pollerError: from.pollerError,
-      pollerVerdicts: from.details?.verdicts.map(explained) ?? [],
+      pollerVerdicts: from.details?.verdicts ?? [],
       thresholds: [...monitored.computedThresholds, ...monitored.rawThresholds],
       peers: peerVerdicts(source.peers ?? [], state),
       protection: monitored.protection ?? null,

@@ -1,9 +1,8 @@
 /** Reads the rows of `/api/caches`, for the web UI and for `status`. */
 
-import { causeIn } from './reasons.ts';
 import type { Cache, CacheRow, CacheTableDocument, Condition } from './types.ts';
 
-/** An earlier release lacks some columns. */
+/** The table of a past moment lacks some columns. */
 const cell = <T>(cells: readonly unknown[], at: number | undefined, fallback: T): T =>
   at === undefined ? fallback : ((cells[at] as T) ?? fallback);
 
@@ -39,20 +38,12 @@ const rowOf = (cells: readonly unknown[], at: { [Field in keyof CacheRow]?: numb
   cause: cell(cells, at.cause, null),
   peerCause: cell(cells, at.peerCause, null),
   troubleSince: cell(cells, at.troubleSince, null),
-  responseMs: cell(cells, at.responseMs ?? at.healthMs, 0) || null,
+  responseMs: cell(cells, at.responseMs, 0) || null,
 });
 
-/** @param explain finds the cause in a status text of an earlier release */
-export function readRows(
-  { fields, rows }: CacheTableDocument,
-  explain = (reason: string) => causeIn({ reason }),
-): CacheRow[] {
+export function readRows({ fields, rows }: CacheTableDocument): CacheRow[] {
   const at = Object.fromEntries(fields.map((field, index) => [field, index]));
-  return rows.map((cells) => {
-    const row = rowOf(cells, at);
-    if ('cause' in at) return row;
-    return { ...row, cause: explain(row.reason), peerCause: row.peerReason ? explain(row.peerReason) : null };
-  });
+  return rows.map((cells) => rowOf(cells, at));
 }
 
 export function conditionOf(state: string, status: string, isUnconfirmed = false): Condition {

@@ -10,7 +10,6 @@ import { useOfCache } from './capacity.ts';
 import { element } from './dom.ts';
 import { bitRate, count, decimal, duration, interval, moment, percent } from './format.ts';
 import { errorPercent, protectionNotes } from './protection.ts';
-import { causeIn } from './reasons.ts';
 import { silenceLinks } from './silence.ts';
 import type { Cache, CacheDetail, Since } from './types.ts';
 
@@ -35,7 +34,7 @@ export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
     own: own?.isAvailable ?? null,
     isDisputed: own !== null && own.isAvailable !== isAvailable,
     reason: own?.reason ?? '',
-    cause: own && causeIn(own),
+    cause: own?.cause ?? null,
   };
 }
 
@@ -53,7 +52,7 @@ export function drawSummary(detail: CacheDetail, row: Cache, nowMs: number) {
     verdictLine(row, `${sinceText(since, nowMs)}${detail.status}`),
     element('p', { class: 'reason' }, reasonOf(row)),
     ...notes.map((note) => element('p', { class: 'note' }, note)),
-    drawLimits(detail.limits ?? [], detail.kbps),
+    drawLimits(detail.limits, detail.kbps),
     element(
       'dl',
       { class: 'now' },

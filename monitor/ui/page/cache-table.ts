@@ -139,7 +139,7 @@ export function sinceOf(cache: Cache): Since | null {
   const { sinceMs, isLonger, troubleSince, condition, keptBy, past } = cache;
   const ofState = sinceMs === null ? null : { timeMs: sinceMs, isLonger };
   if (past !== undefined || (condition !== 'unconfirmed' && !hasWarning(cache))) return ofState;
-  // For a kept cache, `sinceMs` is the start of that, also in earlier releases.
+  // For a kept cache, `sinceMs` is the start of that.
   return troubleSince ?? (keptBy !== null && condition === 'available' ? ofState : null);
 }
 

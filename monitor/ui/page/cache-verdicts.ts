@@ -51,7 +51,7 @@ export function listVerdicts(
     if (!reachable) add(rowOf(label(group), undefined, 'its monitors are unreachable'));
     else add(rowOf(label(group), opinion, isPoller || opinion ? '' : 'does not poll it'));
   }
-  for (const verdict of detail.pollerVerdicts ?? []) {
+  for (const verdict of detail.pollerVerdicts) {
     if (rows.has(`peer ${verdict.name}`) || sightings.length > 0) continue;
     add(rowOf(`monitor ${verdict.name}`, opinionIn(verdict), textOf(verdict)));
   }

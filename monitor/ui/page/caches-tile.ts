@@ -1,7 +1,7 @@
 /** The first tile: how many caches are available. */
 
 import { count } from './format.ts';
-import { cacheCountsIn, refusalIn } from './overview.ts';
+import { cacheCountsIn } from './overview.ts';
 import { hasNoResults } from './status.ts';
 import type { Overview } from './types.ts';
 
@@ -9,7 +9,7 @@ export const NO_CONFIGURATION = 'no configuration';
 export const NO_VERDICTS = 'no verdicts';
 
 /** Returns true if routers get current verdicts from this monitor. */
-export const hasVerdicts = (overview: Overview) => refusalIn(overview) === null && !hasNoResults(overview);
+export const hasVerdicts = (overview: Overview) => overview.refusal === null && !hasNoResults(overview);
 
 interface CachesTile {
   readonly level: 'good' | 'warn' | 'bad';
@@ -36,7 +36,7 @@ export function cachesTile(overview: Overview): CachesTile {
       shares,
     };
   if (!hasVerdicts(overview)) {
-    const isAboutToOpen = refusalIn(overview)?.code === 'not-ready' && overview.failedPolls == null;
+    const isAboutToOpen = overview.refusal?.code === 'not-ready' && overview.failedPolls == null;
     const parts = Object.entries({ unconfirmed: up + unconfirmed, down, waiting });
     return {
       level: isAboutToOpen && down === 0 ? 'warn' : 'bad',

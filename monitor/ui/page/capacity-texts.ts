@@ -63,7 +63,6 @@ export function capacityTile(
 ): CapacityTile {
   const without = (level: UseLevel, problem: string) => ({ level, use: null, total: '', problem });
   if (caches.available === 0) return without('bad', 'no cache available');
-  if (usage === undefined) return without('unknown', 'use unknown');
   if (usage.hasNoEdge) return without('bad', 'no edge available');
   const { full, failed, unmeasured } = usage;
   const use = useOf(usage);

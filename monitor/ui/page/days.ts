@@ -65,7 +65,7 @@ export class Days {
   async #read() {
     const due = document.hidden ? [] : this.#shown().filter((name) => this.#isDue(name));
     for (const { names, text } of queriesOf(due)) {
-      // The page reports a silent monitor elsewhere, and one of an earlier release lacks this route.
+      // The page reports a silent monitor elsewhere.
       const answer = await read<HourlyAvailability>(`api/availability?${text}`).catch(() => null);
       for (const [at, name] of names.entries()) {
         const day = answer && dayIn(answer.document, at);

@@ -26,8 +26,7 @@ export class FullPeriods {
   );
   #state = initialState;
   #isExpanded = false;
-  /** A monitor of an earlier release lacks `full`. */
-  #document: Partial<OutagesDocument> = {};
+  #document: OutagesDocument | null = null;
   readonly #reader = new Reader<OutagesDocument>({
     route: 'api/outages?range=7d',
     everyMs: 15_000,
@@ -51,7 +50,7 @@ export class FullPeriods {
   }
 
   #draw() {
-    const { full, historyFromMs = null } = this.#document;
+    const { full, historyFromMs = null } = this.#document ?? {};
     this.node.hidden = full === undefined || historyFromMs === null;
     if (full === undefined || historyFromMs === null) return;
     const words = wordsIn(this.#state.cachegroupText);

@@ -5,7 +5,7 @@ import type { MemberFacts } from './types.ts';
 
 export interface Monitor {
   readonly name: string;
-  /** Absent for Go monitors and older releases. */
+  /** Absent for Go monitors. */
   readonly facts?: MemberFacts | undefined;
 }
 

@@ -61,7 +61,7 @@ const LOSS_WORDS: Record<NonNullable<Explanation['loss']>, string> = {
   unusable: 'unusable',
 };
 
-/** Returns the word for a monitor or group whose verdicts are missing. The history of earlier releases has no code. */
+/** Returns the word for a monitor or group whose verdicts are missing. Files from before 0.5.0 have no code. */
 export const lossWord = (loss: Explanation['loss']): string => (loss && LOSS_WORDS[loss]) ?? 'unavailable';
 
 /** A monitor knows only whether its requests succeed, not whether the other side runs. */
@@ -85,7 +85,7 @@ function whatOf(change: Change) {
   return sentence(change, finding) + source;
 }
 
-/** A monitor of an earlier release lists no causes. Then only those of the first changes are known. */
+/** An incident with a single change lists no causes. */
 function causesOf({ causes, first }: Incident) {
   if (causes !== undefined) return causes;
   const known = [...Map.groupBy(first, whatOf).values()].flatMap((changes) => {

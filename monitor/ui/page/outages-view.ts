@@ -66,7 +66,7 @@ export class OutagesView {
     setText(byId('outages-count'), all > ROWS ? `the worst ${ROWS} of ${count(all)}` : plural(all, 'cache'));
     byId('outages-empty').hidden = all > 0;
     this.#legend.hidden = all === 0;
-    const unknown = drawUnknownTime(document ?? {}, state, monitorNow());
+    const unknown = document ? drawUnknownTime(document, state, monitorNow()) : [];
     replaceChanged(this.#unknown, unknown);
     this.#unknown.hidden = unknown.length === 0;
     const none =

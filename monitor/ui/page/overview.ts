@@ -1,27 +1,19 @@
-/** Reads `/api/overview`, also that of an earlier release, for the web UI and for `status`. */
+/** Reads `/api/overview` for the web UI and for `status`. */
 
 import { listOf } from './format.ts';
 import { withPeriod } from './reasons.ts';
 import type { Overview } from './types.ts';
 
-/** Returns why routers get 503 from the monitor, or null if it answers them. */
-export function refusalIn({ refusal, closedBecause, quorumProblem }: Overview): Overview['refusal'] {
-  if (refusal !== undefined) return refusal;
-  if (closedBecause != null) return { code: 'not-ready', reason: closedBecause };
-  return quorumProblem == null ? null : { code: 'no-quorum', reason: quorumProblem };
-}
-
 /** Counts each cache once. `unconfirmed` are those that were last known to be available. */
 export function cacheCountsIn(overview: Overview) {
   const { all, available, down, unpolled, outOfService } = overview.caches;
-  const confirmed = overview.caches.up ?? Math.max(0, available - (overview.unconfirmed ?? 0));
   // The counts may be some seconds older than the refusal.
-  const up = refusalIn(overview) === null ? confirmed : 0;
+  const up = overview.refusal === null ? overview.caches.up : 0;
   return { all, up, unconfirmed: available - up, down, waiting: unpolled, out: outOfService };
 }
 
 /** Returns true if no cache works for this monitor, nor for any other that it hears. */
-export const isTotalOutage = ({ failedPolls, othersFailing = [] }: Overview) =>
+export const isTotalOutage = ({ failedPolls, othersFailing }: Overview) =>
   failedPolls != null && othersFailing.length > 0;
 
 /** Returns the notice about polls that all fail, or an empty string. */
@@ -35,7 +27,7 @@ export function failedPollsText(overview: Overview): string {
 
 /** Returns the notice about the refusal, or an empty string. */
 export function refusalText(overview: Overview): string {
-  const refusal = refusalIn(overview);
+  const { refusal } = overview;
   if (refusal === null) return '';
   // The gate's reason suspects this monitor's own network.
   return isTotalOutage(overview) && refusal.code === 'not-ready'

@@ -2,7 +2,7 @@
 
 import type { Change, Explanation } from './types.ts';
 
-/** A monitor of an earlier release may answer at the same address, and has only the status text. */
+/** Only verdicts have a cause. Other changes, such as a new snapshot, have only their text. */
 export const causeIn = ({ reason, cause }: Pick<Change, 'reason' | 'cause'>): Explanation =>
   cause ?? { summary: reason };
 

@@ -7,7 +7,7 @@ import { usePercent } from './capacity-texts.ts';
 import { byId, setAttribute, setText } from './dom.ts';
 import { count, dayAndTime, plural, visible } from './format.ts';
 import { healthOf, lossOf, lostPeersOf } from './groups.ts';
-import { cacheCountsIn, isTotalOutage, refusalIn } from './overview.ts';
+import { cacheCountsIn, isTotalOutage } from './overview.ts';
 import { haveRoutersStopped } from './routers.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
 import type { MonitorGroups, Overview } from './types.ts';
@@ -101,7 +101,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups, atMs 
   if (silence !== null || overview === null) return status('unknown', [silence ?? '']);
   if (overview.snapshot === null) return status('unknown', ['no configuration']);
   if (hasNoResults(overview)) return status('unknown', ['no new polls']);
-  const refusal = refusalIn(overview);
+  const { refusal } = overview;
   if (refusal?.code === 'not-ready')
     return status('bad', [
       isTotalOutage(overview) ? 'total outage' : overview.failedPolls ? 'all polls fail' : 'not ready',

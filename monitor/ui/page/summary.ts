@@ -9,7 +9,7 @@ import { healthOf, lossOf, lostPeersOf, monitorsOf, peersOf, refusingIn, stateOf
 import { isRefusing } from './groups-facts.ts';
 import { setMonitorClock } from './monitor-api.ts';
 import type { NameSet } from './names.ts';
-import { failedPollsText, refusalIn, refusalText } from './overview.ts';
+import { failedPollsText, refusalText } from './overview.ts';
 import { linkToFullest } from './page-state.ts';
 import { withPeriod } from './reasons.ts';
 import { routersTile } from './routers.ts';
@@ -79,7 +79,7 @@ export class Summary {
 
   #drawRouters(overview: Overview) {
     const { level, state, text, sentence } = routersTile(overview);
-    const isRefused = refusalIn(overview) !== null;
+    const isRefused = overview.refusal !== null;
     setText(byId('routers-state'), isRefused ? 'refused' : state);
     setText(byId('routers-text'), isRefused ? 'they get 503 here' : text);
     setAttribute(byId('tile-routers'), 'title', sentence);
@@ -205,7 +205,7 @@ export class Summary {
 
   #showNotices(overview: Overview) {
     const { snapshot, usingDummyTO, isTrafficOpsReachable, trafficOpsError } = overview;
-    const refusal = refusalIn(overview);
+    const { refusal } = overview;
     byId('notice-unconfigured').hidden = snapshot !== null;
     setText(
       byId('notice-unconfigured'),
@@ -236,7 +236,7 @@ export class Summary {
     const aboutSnapshot = snapshotNotice(overview);
     byId('notice-snapshot').hidden = aboutSnapshot === '';
     setText(byId('about-snapshot'), aboutSnapshot);
-    const { differingFiles = [], nameProblems = [] } = overview;
+    const { differingFiles, nameProblems } = overview;
     byId('notice-files').hidden = differingFiles.length === 0;
     setText(byId('differing-files'), differingFiles.join(', '));
     byId('notice-names').hidden = nameProblems.length === 0;

@@ -12,13 +12,11 @@ const MINUTE_MS = 60_000;
 const MAX_NAMES = 5;
 const MAX_PERIODS = 4;
 
-/** A monitor of an earlier release lacks these members. */
-type UnknownTime = Partial<Pick<OutagesDocument, 'unknown' | 'withoutVerdicts' | 'historyGaps'>>;
 type Period = OutagesDocument['withoutVerdicts']['first'][number];
 
 /** Returns one list item for each finding. */
-export function drawUnknownTime(document: UnknownTime, state: PageState, nowMs: number) {
-  const { unknown, withoutVerdicts = { count: 0, first: [] }, historyGaps = [] } = document;
+export function drawUnknownTime(document: OutagesDocument, state: PageState, nowMs: number) {
+  const { unknown, withoutVerdicts, historyGaps } = document;
   const periods = withoutVerdicts.first;
   const unexplained = historyGaps.filter((gap) => !periods.some((period) => overlaps(period, ...gap)));
   const gaps = gapsText(unexplained, { fromMs: nowMs - SPANS_MS[state.outageRange], toMs: null });
@@ -27,7 +25,7 @@ export function drawUnknownTime(document: UnknownTime, state: PageState, nowMs: 
   return [
     ...periods.slice(0, MAX_PERIODS).map((period) => periodItem(period, nowMs)),
     ...(earlier > 0 ? [item(`${plural(earlier, 'earlier period')} without verdicts. `, allLink)] : []),
-    ...(unknown?.count ? [cachesItem(unknown, state)] : []),
+    ...(unknown.count > 0 ? [cachesItem(unknown, state)] : []),
     ...(gaps === '' ? [] : [item(gaps)]),
   ];
 }

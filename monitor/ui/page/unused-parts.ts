@@ -42,6 +42,6 @@ export function shownParts({
 
 /** Returns false for liveness checks: caches are available, but none reports any traffic or capacity. */
 function hasTraffic({ usage, caches }: Overview) {
-  if (usage === undefined || caches.available === 0 || caches.unpolled > 0) return true;
+  if (caches.available === 0 || caches.unpolled > 0) return true;
   return usage.kbps > 0 || usage.capacityKbps > 0;
 }

@@ -23,7 +23,7 @@ import { isLeftAlone, type ResolvedGroup, specVersion } from '../resolve-group.t
 import { ReachChecks } from '../rollout/reach-checks.ts';
 import { Rollouts, UnseenWrite } from '../rollout/rollouts.ts';
 import { monitorsNow, runningPods } from '../running-pods.ts';
-import { allowedAccess, checkSecretAllows, filesInUse } from '../traffic-ops-access.ts';
+import { allowedAccess, cdnConfigMapsInUse, checkSecretAllows } from '../traffic-ops-access.ts';
 import { advanceRemoval, outlivesSuccessors } from './group-removal.ts';
 import { ReplicaChanges, type ReplicaConflict } from './replica-changes.ts';
 
@@ -211,7 +211,7 @@ export class GroupController {
     const document = view.plan?.documents.get(plan.name) ?? this.#cdns.documents.of(plan);
     const running = runningPods(cluster, plan);
     const manifests = groupManifests(plan, document, {
-      ...filesInUse(cluster, plan),
+      cdnConfigMaps: cdnConfigMapsInUse(cluster, plan),
       monitors: monitorsNow(plan.replicas, running),
       unproven: unprovenPods(group, running),
       isIndispensable: isIndispensable(group),

@@ -8,12 +8,11 @@ import type { Wire } from '../../api/wire.ts';
 import { isReady, type PodObject } from '../../kube/kinds.ts';
 import { templateHashOf } from '../../resources/names.ts';
 import { hasMonitor } from '../pod-trouble.ts';
-import { phaseOf, reachesLess, type StoredRollout } from '../rollout-phase.ts';
+import { phaseOf, type StoredRollout } from '../rollout-phase.ts';
 import type { RolloutRecord, Templates } from '../rollout-record.ts';
 import {
   absentMembers,
   isLastGood,
-  isOutdated,
   isServing,
   pendingRollout,
   type RunningPods,
@@ -54,10 +53,7 @@ export function recordFor({ template }: Templates, running: StoredRollout): Roll
   if (live === undefined) return record;
   const lastGood = withoutRestart(templatesOf(live));
   const current = templateHashOf(lastGood.template);
-  // The template of an earlier release has no hash, and may be that of a rollout that has failed.
-  const own = pods.filter((pod) =>
-    current === '' ? !isOutdated(pod, running) && !reachesLess(running) : templateHashOf(pod) === current,
-  );
+  const own = pods.filter((pod) => templateHashOf(pod) === current);
   return current !== wanted && own.some(hasMonitor) ? { lastGood, wanted, ...IDLE } : record;
 }
 

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cachegroupName, groupName } from '../../../common/ids.ts';
 import { decodeLeaseReport, type LeaseReport } from '../../leases/lease-report.ts';
 import type { ReportedSite } from '../../leases/site-report.ts';
-import { OLDER_REPORT, refusedReport, reportWith } from '../testing/lease-reports.ts';
+import { refusedReport, reportWith, WITHOUT_REACH } from '../testing/lease-reports.ts';
 import { LASTING_MS, ReachGaps } from './reach-gaps.ts';
 
 const find = (gaps: ReachGaps, report: LeaseReport | null, old: LeaseReport, nowMs = 0, isServing = true) => {
@@ -38,7 +38,6 @@ describe('a new monitor has a gap', () => {
   const cases: [what: string, next: LeaseReport | null, old: LeaseReport, gap: RegExp | null][] = [
     ['not if it reaches everything', good, good, null],
     ['if caches refuse only it', refusedReport('a/tm-a-0'), good, /^tm-a-1 cannot poll 2 caches \(edge-1/],
-    ['also beside a monitor of 0.2.0', refusedReport('a/tm-a-0'), OLDER_REPORT, /2 caches/],
     ['not if only another group reaches these caches', refusedReport('b/tm-b-0'), good, null],
     ['not if only a namesake at another site does', refusedReport('tokyo/tm-a-0'), good, null],
     ['not if caches are dead', reportWith({ caches: { unanswered: 2 } }), good, null],
@@ -46,14 +45,14 @@ describe('a new monitor has a gap', () => {
     [
       'not if the old one has lost it too',
       lostLondon,
-      { ...OLDER_REPORT, unreachable: [cachegroupName('london')] },
+      reportWith({}, { unreachable: [cachegroupName('london')] }),
       null,
     ],
     ['not if the old one has never reached it', lostLondon, lostLondon, null],
     [
       'not if the old one does not report its paths',
       lostLondon,
-      { ...OLDER_REPORT, unreachable: null },
+      { ...WITHOUT_REACH, unreachable: null },
       null,
     ],
     ['if it reaches neither caches nor monitors', blind, good, /6 caches/],
@@ -61,15 +60,12 @@ describe('a new monitor has a gap', () => {
     ['if it cannot log in', noLogin, good, /cannot use Traffic Ops \(wrong password\)/],
     ['also while the old one holds a snapshot back', noLogin, rejecting, /wrong password/],
     ['not if the old one cannot either', noLogin, noLogin, null],
-    ['not if one of 0.2.0 cannot either', noLogin, { ...OLDER_REPORT, trafficOpsProblem: 'down' }, null],
     ['if only it rejects its snapshot', rejecting, good, /held back/],
-    ['not if one of 0.2.0 may reject it too', rejecting, OLDER_REPORT, null],
     ['if it loses a site', withSite('unreachable'), withSite('reachable'), /site tokyo \(timeout\)/],
     ['not if that site is down', withSite('unreachable'), withSite('unreachable'), null],
     ['not if it is no site any more', good, withSite('reachable'), null],
     ['if sites will refuse it', withSite('reachable', 'it expired'), withSite('reachable'), /it expired/],
     ['if it does not renew its Lease', null, good, /Lease/],
-    ['not after a rollback to 0.2.0', OLDER_REPORT, good, null],
   ];
   for (const [what, next, old, expected] of cases)
     it(what, () => {

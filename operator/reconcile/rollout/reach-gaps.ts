@@ -156,18 +156,11 @@ function cacheFailures(caches: CacheReach): Failure[] {
   return [{ subject: 'caches', size: unanswered, text, isReachedBy }];
 }
 
-/** Monitors up to 0.2.0 report a problem only after a minute, and none with a snapshot. */
-const trafficOpsProblemOf = ({ reach, trafficOpsProblem }: LeaseReport): string | null =>
-  reach === undefined ? trafficOpsProblem || null : reach.trafficOpsProblem;
-
-function sourceFailures(report: LeaseReport, source: string): Failure[] {
-  const problem = trafficOpsProblemOf(report);
-  if (problem === null) return [];
-  const isRejected = report.reach?.isSnapshotRejected === true;
-  const isReachedBy = ({ report: old }: OldMonitor): boolean =>
-    isRejected
-      ? old.reach?.trafficOpsProblem === null
-      : trafficOpsProblemOf(old) === null || old.reach?.isSnapshotRejected === true;
+function sourceFailures({ reach }: LeaseReport, source: string): Failure[] {
+  if (reach?.trafficOpsProblem == null) return [];
+  const { trafficOpsProblem: problem, isSnapshotRejected: isRejected } = reach;
+  const isReachedBy = ({ report: { reach: old } }: OldMonitor): boolean =>
+    old?.trafficOpsProblem === null || (!isRejected && old?.isSnapshotRejected === true);
   // A monitor that gets a snapshot and rejects it reaches more than one that gets none.
   const size = isRejected ? 1 : 2;
   return [{ subject: 'source', size, text: `cannot use ${source} (${problem})`, isReachedBy }];
@@ -195,7 +188,7 @@ function siteFailures({ site }: LeaseReport): Failure[] {
 /** Returns the monitor as if its Traffic Ops or CDN file worked. */
 export function withWorkingSource({ report, ...monitor }: OldMonitor): OldMonitor {
   const reach = report.reach && { reach: { ...report.reach, trafficOpsProblem: null } };
-  return { ...monitor, report: { ...report, trafficOpsProblem: '', ...reach } };
+  return { ...monitor, report: { ...report, ...reach } };
 }
 
 /** Replaces a monitor whose report is lost. The result reaches everything that this one tries to reach. */

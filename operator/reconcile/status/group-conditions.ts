@@ -47,7 +47,7 @@ export interface ConditionFacts extends RolloutFacts {
   readonly lastPathsCondition: Finding | null;
   /** Null if the CDN is not shared with other sites. */
   readonly site: SiteFacts | null;
-  /** The IP family that each monitor has lost, or null. Monitors up to 0.2.0 report none. */
+  /** The IP family that each monitor has lost, or null. */
   readonly lostFamilies?: readonly (Family | null)[];
   /** What makes it `Degraded` even if all monitors serve. Default: nothing. */
   readonly risks?: readonly Finding[];

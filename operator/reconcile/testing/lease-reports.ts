@@ -3,8 +3,8 @@ import type { LeaseReport } from '../../leases/lease-report.ts';
 
 type ReachChanges = Partial<Omit<Reach, 'caches'>> & { readonly caches?: Partial<CacheReach> };
 
-/** The report of a ready monitor of version 0.2.0. */
-export const OLDER_REPORT: LeaseReport = {
+/** The report of a ready monitor whose annotation `reach` is unreadable. */
+export const WITHOUT_REACH: LeaseReport = {
   ...{ renewTime: '1', appliedRevision: 1, polledRevision: 1, ready: true, notReadyReason: '' },
   ...{ unpolled: 0, trafficOpsProblem: '', unreachable: [] },
 };
@@ -14,7 +14,7 @@ export const reportWith = (
   { caches, ...reach }: ReachChanges = {},
   more: Partial<LeaseReport> = {},
 ): LeaseReport => ({
-  ...OLDER_REPORT,
+  ...WITHOUT_REACH,
   reach: {
     ...{ trafficOpsProblem: null, isSnapshotRejected: false, triedSettings: null, lostFamily: null },
     ...reach,

@@ -8,7 +8,7 @@ import { commandsOf } from '../../../documents/runners.ts';
 import { runCommands, type Shell } from '../../../documents/shell.ts';
 import { programSets } from '../../../tools/programs.ts';
 import { findTools } from '../../../tools/tools.ts';
-import type { TestCluster } from '../../test-cluster.ts';
+import type { LocalCluster } from '../local-cluster.ts';
 
 const retryIntervalMs = 500;
 
@@ -32,8 +32,8 @@ export class AdminShell {
   }
 
   /** Opens the shell and sets its namespace with the command from the docs. */
-  static async open(cluster: TestCluster, placeholders: Placeholders): Promise<AdminShell> {
-    const { tools, missing } = findTools(programSets.found);
+  static async open(cluster: LocalCluster, placeholders: Placeholders): Promise<AdminShell> {
+    const { tools, missing } = findTools(programSets.clients);
     if (tools === null) throw new Error(missing);
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-desk-'));
     const kubeconfig = path.join(folder, 'kubeconfig');

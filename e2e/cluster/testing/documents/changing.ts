@@ -4,7 +4,7 @@ import { routerServiceName } from '../../../../operator/resources/names.ts';
 import { chartFolder, type Values } from '../../../chart/helm.ts';
 import { commandsOf } from '../../../documents/runners.ts';
 import { imageValues } from '../../image-name.ts';
-import { restrictedPod } from '../../test-cluster.ts';
+import { restrictedPod } from '../restricted-pod.ts';
 import type { CdnFixture } from '../cdn-fixture.ts';
 import { AdminShell } from './admin-shell.ts';
 import { changingCommands } from './command-kinds.ts';
@@ -71,7 +71,7 @@ export async function runChangingCommands(
       run(comparison).then(() => run(changingCommands.comparisonLog)),
       run(changingCommands.deleteNode),
       admin
-        .create(`${namespaces}/${spare}/pods`, restrictedPod(pod, cluster.image, ['--version']))
+        .create(`${namespaces}/${spare}/pods`, restrictedPod(pod, ['--version']))
         .then(() => run(changingCommands.deletePod)),
     ];
     for (const one of await Promise.allSettled(tasks))

@@ -1,6 +1,5 @@
 import { messageOf } from '../../../../common/log.ts';
 import { commandsOf } from '../../../documents/runners.ts';
-import { skipIfExternal } from '../../found/settings.ts';
 import type { CdnFixture } from '../cdn-fixture.ts';
 import { runChangingCommands } from './changing.ts';
 import { isDone, isReadOnly } from './command-kinds.ts';
@@ -13,10 +12,10 @@ export async function tryInlineCommands(fixture: CdnFixture): Promise<readonly s
     .map(({ text }) => text)
     .filter((command) => !isDone(command));
   const looking = commands.filter(isReadOnly);
-  const changing = commands.filter((command) => !isReadOnly(command) && skipIfExternal(command) === false);
+  const changing = commands.filter((command) => !isReadOnly(command));
   const ended = await Promise.allSettled([
     runReadOnlyCommands(fixture, looking),
-    changing.length === 0 ? [] : runChangingCommands(fixture, changing),
+    runChangingCommands(fixture, changing),
   ]);
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
   console.log(`${looking.length + changing.length} commands from the docs in ${seconds} s`);

@@ -4,7 +4,7 @@ import { ask } from '../../../../monitor/testing/asking.ts';
 import { freePort } from '../../../../monitor/testing/servers.ts';
 import { routerServiceName } from '../../../../operator/resources/names.ts';
 import { startCommand } from '../../../documents/shell.ts';
-import { restrictedPod } from '../../test-cluster.ts';
+import { restrictedPod } from '../restricted-pod.ts';
 import type { CdnFixture } from '../cdn-fixture.ts';
 import { AdminShell, type Placeholders } from './admin-shell.ts';
 
@@ -59,7 +59,7 @@ export async function runReadOnlyCommands(
   const pods = `/api/v1/namespaces/${namespace}/pods`;
   try {
     const args = ['monitor/main.ts', '--opsCfg', '/none', '--config', '/none'];
-    await admin.create(pods, restrictedPod(crashingPod, image, args, 'Always'));
+    await admin.create(pods, restrictedPod(crashingPod, args, 'Always'));
     await until(
       'the Service on this machine',
       async () => (await ask({ port, path: '/healthz' }).catch(() => null))?.status === 200,

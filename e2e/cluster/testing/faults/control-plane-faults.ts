@@ -19,9 +19,8 @@ export const controlPlaneFaults: readonly Fault[] = [
   {
     name: 'API server down',
     about: 'it is stopped for 20 s (full: 80 s)',
-    localOnly: true,
     async run(stage, length) {
-      const { localCluster: cluster } = stage.fixture;
+      const cluster = stage.fixture.cluster.local;
       await cluster.stopApiServer();
       try {
         await stage.keepFault(length === 'full' ? 80_000 : 20_000);
@@ -35,8 +34,7 @@ export const controlPlaneFaults: readonly Fault[] = [
   {
     name: 'etcd restarted',
     about: 'the API server refuses every write for a moment',
-    localOnly: true,
-    async run({ fixture: { localCluster: cluster } }) {
+    async run({ fixture: { cluster: { local: cluster } } }) {
       await cluster.restartEtcd();
       await sleep(5000);
       return noFailures;
@@ -45,9 +43,8 @@ export const controlPlaneFaults: readonly Fault[] = [
   {
     name: 'DNS down',
     about: 'the DNS of the cluster is stopped for 10 s (full: 30 s)',
-    localOnly: true,
     async run(stage, length) {
-      const { localCluster: cluster } = stage.fixture;
+      const cluster = stage.fixture.cluster.local;
       await cluster.stopDns();
       try {
         await stage.keepFault(length === 'full' ? 30_000 : 10_000);

@@ -15,10 +15,8 @@ export interface Fault {
   readonly name: string;
   /** Describes the fault and its recovery for the report. Empty if it only repeats another fault. */
   readonly about: string;
-  /** Monitors stop during the fault, so peer polls may run into their timeout. */
+  /** Monitors stop during the fault, so the others must connect to them again. */
   readonly stopsMonitors?: true;
-  /** Affects nodes, processes or the control plane, so it is skipped on an external cluster. */
-  readonly localOnly?: true;
   /** Restricts the fault to the short or the full run. */
   readonly only?: Length;
   /** Injects the fault and reverts it, even after an error. Returns the failures that are allowed. */

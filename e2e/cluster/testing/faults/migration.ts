@@ -19,7 +19,6 @@ export const migration: Fault = {
   name: 'migration, and back',
   about:
     'routers move from two standalone monitors to the Service and back, as in [the migration guide](../../docs/guides/migrate-from-go.md); requests go to the monitors that the routers currently use',
-  localOnly: true,
   async run(stage, length) {
     const { cdn, cluster } = stage.fixture;
     const before = cdn.world.monitors;

@@ -12,8 +12,7 @@ export const nodeFaults: readonly Fault[] = [
   {
     name: 'kubelet restarted',
     about: 'on one node (full: on each node in turn)',
-    localOnly: true,
-    async run({ fixture: { localCluster: cluster } }, length) {
+    async run({ fixture: { cluster: { local: cluster } } }, length) {
       for (const { name } of length === 'full' ? cluster.nodes : cluster.nodes.slice(0, 1)) {
         await cluster.restartKubelet(name);
         await sleep(5000);
@@ -26,7 +25,6 @@ export const nodeFaults: readonly Fault[] = [
       name: `${node} cut off`,
       about: 'the node has no network for 25 s (full: 60 s)',
       stopsMonitors: true,
-      localOnly: true,
       ...(node === 'node-2' ? {} : { only: 'full' }),
       run: (stage, length) => cutOff(stage, node, () => stage.keepFault(length === 'full' ? fullMs : 25_000)),
     }),
@@ -36,7 +34,6 @@ export const nodeFaults: readonly Fault[] = [
     about:
       '`helm upgrade` with a new annotation for all monitor pods while a node has no network; the last monitor of a group waits until the node is back',
     stopsMonitors: true,
-    localOnly: true,
     only: 'full',
     run: (stage) => upgradeWithout(stage, 'node-2'),
   },
@@ -44,8 +41,7 @@ export const nodeFaults: readonly Fault[] = [
     name: 'node drained',
     about: '`kubectl drain`, then `uncordon`',
     stopsMonitors: true,
-    localOnly: true,
-    async run({ fixture: { localCluster: cluster } }) {
+    async run({ fixture: { cluster: { local: cluster } } }) {
       const node = 'node-3';
       try {
         await cluster.kubectl(
@@ -68,7 +64,7 @@ export const nodeFaults: readonly Fault[] = [
  * whose kube-proxy may take 30 s to receive updates again.
  */
 async function cutOff(stage: Stage, node: string, during: () => Promise<void>): Promise<Allowed> {
-  const { localCluster: cluster } = stage.fixture;
+  const cluster = stage.fixture.cluster.local;
   const names = cluster.nodes.map(({ name }) => name);
   await cluster.reachServicesThrough(names[(names.indexOf(node) + 1) % names.length] ?? node);
   const share = stage.shareOf(node);
@@ -91,7 +87,7 @@ async function upgradeWithout(stage: Stage, node: string): Promise<Allowed> {
     // Otherwise Kubernetes may schedule the upgrade Job on this node.
     await stage.until(
       'Kubernetes to notice',
-      async () => !(await fixture.localCluster.readyNodes()).includes(node),
+      async () => !(await fixture.cluster.local.readyNodes()).includes(node),
     );
     // No --wait, because the operator pod on this node is not ready either.
     await stage.upgrade({ podAnnotations: { 'example.net/changed': changed } }, []);

@@ -34,7 +34,6 @@ export const podFaults: readonly Fault[] = [
     about:
       'SIGSTOP to the process of a container and SIGCONT after 1 s, for every monitor in turn: requests wait',
     stopsMonitors: true,
-    localOnly: true,
     async run(stage) {
       for (const pod of stage.readyPods()) await stopDuring(pod, () => sleep(1000));
       return noFailures;
@@ -44,7 +43,6 @@ export const podFaults: readonly Fault[] = [
     name: 'monitor stopped',
     about: 'SIGSTOP to the process of a container; SIGCONT after 15 s (full: 30 s)',
     stopsMonitors: true,
-    localOnly: true,
     async run(stage, length) {
       const [pod] = stage.readyPods();
       if (pod === undefined) throw new Error('there is no ready monitor');

@@ -140,7 +140,6 @@ export const namespaceDeleted: Fault = {
   name: 'namespace deleted',
   about:
     'ten times in a row (short: once), another release is installed and its namespace is deleted; each deletion has to finish',
-  localOnly: true,
   async run(stage, length) {
     for (let left = length === 'full' ? 10 : 1; left > 0; left--) await deleteNamespace(stage);
     return noFailures;

@@ -3,7 +3,7 @@ import type { PublishedState } from '../../../../monitor/testing/monitor-child.t
 import type { SimulatedCdn } from '../../../../sim/simulated-cdn.ts';
 import { CacheFaults, cycleFaults } from '../../../distributed/testing/cache-faults.ts';
 import { StallMeter } from '../../../distributed/testing/stall-meter.ts';
-import type { HttpGet } from '../../test-cluster.ts';
+import type { HttpGet } from '../local-cluster.ts';
 import { detectionMs, faultCycle, intervals } from '../workload.ts';
 
 /** A router's view of a CDN whose caches keep failing and recovering. */

@@ -4,7 +4,7 @@ import { routerServiceName } from '../../../../operator/resources/names.ts';
 import type { KubeObject } from '../../../api/rest.ts';
 import type { Values } from '../../../chart/helm.ts';
 import { imageValues } from '../../image-name.ts';
-import type { HttpGet } from '../../test-cluster.ts';
+import type { HttpGet } from '../local-cluster.ts';
 import { CdnFixture, isReady, type Pod } from '../cdn-fixture.ts';
 import { inventory } from '../inventory.ts';
 import { cdnSize } from '../workload.ts';

@@ -1,5 +1,5 @@
 import { ask } from '../../../../monitor/testing/asking.ts';
-import type { HttpGet } from '../../test-cluster.ts';
+import type { HttpGet } from '../local-cluster.ts';
 
 const requestTimeoutMs = 2000;
 /** A real router polls once a minute. */

@@ -1,6 +1,7 @@
 import type { RequestListener } from 'node:http';
 import type { TestContext } from 'node:test';
 import { cacheTableFields } from '../../../api/cache-routes.ts';
+import { explainText } from '../../../health/parse-status-text.ts';
 import { httpServer } from '../../../testing/servers.ts';
 import { askStatus } from '../status.ts';
 
@@ -18,21 +19,25 @@ const HEALTHY: Row = {
   reason: 'REPORTED - available',
 };
 
+const withCauses = (row: Row): Row => ({
+  cause: explainText(String(row.reason)),
+  peerCause: row.peerReason && explainText(String(row.peerReason)),
+  ...row,
+});
+
 /** Answers like a monitor with these caches. `more` adds routes, or members to those of the same path. */
 export function fakeMonitor(
   rows: readonly Row[],
   more: Readonly<Record<string, object>> = {},
 ): RequestListener {
-  // Without any cause, it is an earlier release.
-  const hasCauses = rows.some((row) => 'cause' in row);
-  const fields = cacheTableFields.slice(0, hasCauses ? undefined : cacheTableFields.indexOf('cause'));
+  const fields = cacheTableFields;
   const documents: Readonly<Record<string, object>> = {
-    '/api/overview': { monitor: 'tm-1', cdn: 'my-cdn', nowMs: NOW_MS, closedBecause: null },
+    '/api/overview': { monitor: 'tm-1', cdn: 'my-cdn', nowMs: NOW_MS, refusal: null, routers: { ageMs: null, monitor: null, addresses: { count: 0, first: [] } }, othersFailing: [], nameProblems: [] },
     '/api/monitor-groups': { mode: 'legacy', groups: [], handovers: [] },
     '/api/caches': {
       fields,
       cachegroups: ['london', 'paris'],
-      rows: rows.map((row) => fields.map((field) => ({ ...HEALTHY, ...row })[field] ?? null)),
+      rows: rows.map((row) => fields.map((field) => withCauses({ ...HEALTHY, ...row })[field] ?? null)),
     },
   };
   return (request, response) => {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import fs from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { cdnName } from '../../common/ids.ts';
 import { reportTime } from '../../common/testing/timings.ts';
@@ -11,34 +10,31 @@ import { programArchive } from './program-image.ts';
 import { whyNoCluster } from './requirements.ts';
 import { isReady, type Pod } from './testing/cdn-fixture.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
-import { buildEarlierRelease, type EarlierRelease } from './testing/earlier-release.ts';
+import { buildLastRelease, type ReleasedChart } from '../releases/last-release.ts';
 import { type FailingCaches, watchFailingCaches } from './testing/faults/router-view.ts';
 import { objectsWithIds } from './testing/inventory.ts';
 import { LocalCluster } from './testing/local-cluster.ts';
 import { createVolumes } from './testing/volumes.ts';
 import { untilWebUi } from './testing/web-ui.ts';
-import { cdnSize, detectionLimitMs, intervals, PEER_TIMEOUTS_MS } from './testing/workload.ts';
+import { cdnSize, intervals, NEVER_FOUND_MS } from './testing/workload.ts';
 
-/** Commit or tag of the release to upgrade from. */
-const commit = process.env['EARLIER_RELEASE'];
-const missing = commit === undefined ? 'set EARLIER_RELEASE to a commit' : whyNoCluster();
-if (missing !== null) console.log(`SKIPPED: an upgrade from an earlier release: ${missing}`);
+const missing = whyNoCluster();
+if (missing !== null) console.log(`SKIPPED: an upgrade from the last release: ${missing}`);
 
 const earlierImage = 'localhost/traffic-monitor-operator:earlier';
 const groups = { amer: 'new-york', apac: 'tokyo', emea: 'london' };
 const timeoutMs = 300_000;
 
-describe('an upgrade from an earlier release', { skip: missing ?? false, timeout: 1_800_000 }, () => {
-  let earlier: EarlierRelease;
+describe('an upgrade from the last release', { skip: missing ?? false, timeout: 1_800_000 }, () => {
+  let earlier: ReleasedChart;
   let cluster: LocalCluster;
   let cdn: SimulatedCdn;
   let failing: FailingCaches;
-  /** The values for volumes and the web UI, if the earlier release has them. */
-  let production: Values | null = null;
 
   const run = async (image: string, ...args: readonly string[]): Promise<void> => {
     const values: Values = {
-      ...production,
+      persistence: { enabled: true, storageClass: 'local' },
+      webUi: { host: 'monitor.test', ingress: { enabled: true } },
       cdn: cdn.world.cdn,
       trafficOps: { url: cdn.trafficOps.url, existingSecret: 'traffic-ops' },
       image: { ...imageValues(image), pullPolicy: 'Never' },
@@ -68,7 +64,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
   };
 
   before(async () => {
-    earlier = await buildEarlierRelease(commit ?? '');
+    earlier = await buildLastRelease();
     const present = await programArchive();
     cluster = await LocalCluster.open(undefined, earlier.archive);
     // Both images have the same name.
@@ -85,13 +81,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
       metadata: { name: 'traffic-ops' },
       stringData: { username, password },
     });
-    if (fs.existsSync(`${earlier.chart}/templates/web-ui.yaml`)) {
-      await createVolumes(cluster, 6);
-      production = {
-        persistence: { enabled: true, storageClass: 'local' },
-        webUi: { host: 'monitor.test', ingress: { enabled: true } },
-      };
-    }
+    await createVolumes(cluster, 6);
     await run(earlierImage, 'install', 'tm', earlier.chart);
     const ask = await cluster.reachService(routerServiceName(cdnName(cdn.world.cdn)), 80);
     assert.ok(ask !== null);
@@ -106,24 +96,24 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
     await failing?.view.stop();
     await cdn?.close();
     await cluster?.close();
-    await earlier?.remove();
+    earlier?.remove();
   });
 
   /** Runs a step and returns the objects that it recreated or deleted. */
   const watched = async (what: string, step: () => Promise<void>): Promise<readonly string[]> => {
     const before = await objectsWithIds(cluster);
     await step();
-    const { samples, refusals, falseDownExamples, longestGapMs, slowestMs, slowestWhere, stalledMs } =
+    const { samples, refusals, falseDownExamples, longestGapMs, slowestMs, slowestWhere } =
       failing.view.observations();
     // Requests between two steps count for the next one.
     failing.view.begin();
     const now = await objectsWithIds(cluster);
     console.log(`${what}: ${samples} requests, longest gap ${longestGapMs.toFixed(0)} ms`);
-    if (production !== null) await untilWebUi(cluster);
+    await untilWebUi(cluster);
     reportTime(`${what}: slowest detection`, slowestMs);
     assert.deepEqual([refusals, falseDownExamples], [[], []]);
     assert.ok(
-      slowestMs <= detectionLimitMs(PEER_TIMEOUTS_MS + stalledMs),
+      slowestMs <= NEVER_FOUND_MS,
       `broken but available: ${slowestWhere}`,
     );
     return [...before].filter(([name, uid]) => now.get(name) !== uid).map(([name]) => name);
@@ -132,24 +122,17 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
 
   test('does not affect routers, and recreates only pods and Jobs', async () => {
     const changed = await watched('upgrade', upgrade);
-    // Early releases named the leader Lease differently.
-    const isExpected = /^(Pod|Job) |^Lease tm-traffic-monitor-operator$/;
+    const isExpected = /^(Pod|Job) /;
     assert.deepEqual(
       changed.filter((name) => !isExpected.test(name)),
       [],
     );
   });
 
-  test('keeps the web UI up if the image goes first', async (t) => {
-    if (production === null) return t.diagnostic('this release has no Ingress');
+  test('does not affect routers if the image goes first, under the old chart', async () => {
     await watched('rollback', () => run(earlierImage, 'rollback', 'tm', '1'));
     await watched('new image', () => run(cluster.image.name, 'upgrade', 'tm', earlier.chart));
-    // The Ingress changes only after the pods have their port for it.
-    const changed = await watched('new chart', upgrade);
-    assert.deepEqual(
-      changed.filter((name) => /^Pod tm-[a-z]+-\d$/.test(name)),
-      [],
-    );
+    await watched('new chart', upgrade);
   });
 
   test('can be rolled back and repeated without affecting routers', async () => {

@@ -1,4 +1,4 @@
-/** Follows each recipe for a payload format in a copy of the project. `recipes/` has the released ones, unchanged. */
+/** Follows the recipe for a payload format in a copy of the project. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { createServer } from 'node:http';
@@ -13,13 +13,7 @@ import { SimulatedCdn } from '../../sim/index.ts';
 import { codeIn } from './markdown.ts';
 import { runCommands } from './shell.ts';
 
-const RECIPES = [
-  'e2e/documents/recipes/b073774.txt',
-  'e2e/documents/recipes/686c391.txt',
-  // Release b1db5f38 has the same recipe.
-  'e2e/documents/recipes/352a3896.txt',
-  'monitor/parse/README.md',
-];
+const DOCUMENT = 'monitor/parse/README.md';
 
 interface Recipe {
   /** The example of a cache's response. */
@@ -27,17 +21,17 @@ interface Recipe {
   readonly format: string;
   readonly formatsLine: string;
   readonly formatTest: string;
-  /** The file in which `POLLING_FORMATS` must be extended, if the recipe says so. */
-  readonly pollingFormatsFile: string | null;
+  /** The file in which `POLLING_FORMATS` must be extended. */
+  readonly pollingFormatsFile: string;
 }
 
-function readRecipe(document: string): Recipe {
-  const markdown = readProjectFile(document);
-  const [response, format, formatsLine, formatTest] = codeIn(document, markdown).fences.map(
+function readRecipe(): Recipe {
+  const markdown = readProjectFile(DOCUMENT);
+  const [response, format, formatsLine, formatTest] = codeIn(DOCUMENT, markdown).fences.map(
     ({ text }) => text,
   );
-  assert.ok(response && format && formatsLine && formatTest, `${document} lacks a code block`);
-  const pollingFormatsFile = /`POLLING_FORMATS` in\s+`(.+?)`/.exec(markdown)?.[1] ?? null;
+  assert.ok(response && format && formatsLine && formatTest, `${DOCUMENT} lacks a code block`);
+  const pollingFormatsFile = /`POLLING_FORMATS` in\s+`(.+?)`/.exec(markdown)?.[1] ?? assert.fail();
   return { response, format, formatsLine, formatTest, pollingFormatsFile };
 }
 
@@ -58,14 +52,12 @@ function projectWith(t: TestContext, recipe: Recipe): string {
   };
   write('monitor/parse/tinycache.ts', recipe.format);
   write('monitor/parse/tinycache.test.ts', recipe.formatTest);
-  // The recipe adds its format to the list, which has grown since.
   assert.match(recipe.formatsLine, /export const FORMATS.*tinycache/s);
   edit(
     'monitor/parse/formats.ts',
     /^export const FORMATS.*= \[/m,
     "import { tinycache } from './tinycache.ts';\n$&tinycache,",
   );
-  if (recipe.pollingFormatsFile !== null)
     edit(recipe.pollingFormatsFile, /const POLLING_FORMATS.*\[/, "$&'tinycache',");
   write(
     'tsconfig.recipe.json',
@@ -99,12 +91,8 @@ function moveToTinycache({ trafficOps }: SimulatedCdn, url: string): void {
   trafficOps.replace({ ...trafficOps.content, monitoring: { ...monitoring, profiles, trafficServers } });
 }
 
-// Equal recipes run once.
-const distinct = new Map(RECIPES.map((document) => [JSON.stringify(readRecipe(document)), document]));
-
-for (const document of distinct.values()) {
-  describe(`a payload format written after ${document}`, () => {
-    const recipe = readRecipe(document);
+describe(`a payload format written after ${DOCUMENT}`, () => {
+    const recipe = readRecipe();
 
     test('passes the type check and its tests', async (t) => {
       const shell = {
@@ -144,4 +132,3 @@ for (const document of distinct.values()) {
       }
     });
   });
-}
