@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setInterval as every, setTimeout as sleep } from 'node:timers/promises';
 import { encodeAssignment } from '../common/assignment/document.ts';
 import { cdnName, groupName, monitorName } from '../common/ids.ts';
+import { temporaryFolder } from '../common/testing/folders.ts';
 import { freePort } from '../sim/listening.ts';
 import { writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedTrafficOps } from '../sim/traffic-ops.ts';
@@ -70,8 +70,8 @@ async function measure(world: World, measureMs: number): Promise<{ millicores: n
   const self = { name: monitorName('own-0'), host: '127.0.0.1', port: await freePort() };
   const own = { name: OWN.group, cachegroups: names.slice(0, OWN.cachegroups), members: [self] };
   const groups = [own, ...(await Promise.all(lightGroups.map((one) => one.listen())))];
-  const folder = await mkdtemp(join(tmpdir(), 'bench-cdn-size-'));
-  const assignment = join(folder, 'assignment.json');
+  using folder = temporaryFolder();
+  const assignment = join(folder.path, 'assignment.json');
   const head = {
     version: 1,
     revision: 1,
@@ -83,7 +83,7 @@ async function measure(world: World, measureMs: number): Promise<{ millicores: n
   const trafficOps = await SimulatedTrafficOps.start(world);
   const settings = { stat_polling: false, assignment_file: assignment, health_flush_interval_ms: 200 };
   const child = spawnBuiltMonitor(
-    await writeMonitorFiles(folder, trafficOps, { ...self, ip: self.host }, settings),
+    await writeMonitorFiles(folder.path, trafficOps, { ...self, ip: self.host }, settings),
   );
   const [url, ended] = [`http://${self.host}:${self.port}`, new AbortController()];
   repeat(ROUTER_INTERVAL_MS, 0, ended.signal, () =>
@@ -104,7 +104,6 @@ async function measure(world: World, measureMs: number): Promise<{ millicores: n
     if (child.kill('SIGKILL')) await once(child, 'exit');
     for (const group of lightGroups) group.close();
     await trafficOps.close();
-    await rm(folder, { recursive: true, force: true });
   }
 }
 

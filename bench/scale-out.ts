@@ -2,11 +2,11 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { constants, setPriority, tmpdir } from 'node:os';
+import { constants, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CacheName, monitorName } from '../common/ids.ts';
+import { temporaryFolder } from '../common/testing/folders.ts';
 import { freePort } from '../sim/listening.ts';
 import { writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
@@ -67,7 +67,7 @@ export async function printScaleOut(): Promise<void> {
 
 async function measure(groups: number, caches: number) {
   const cdn = await SimulatedCdn.start({ world: await worldOf(groups, caches) });
-  const folder = await mkdtemp(join(tmpdir(), 'bench-scale-out-'));
+  using folder = temporaryFolder();
   const monitors: Monitor[] = [];
   let peak = 0;
   const counting = setInterval(() => {
@@ -75,7 +75,7 @@ async function measure(groups: number, caches: number) {
   }, 100);
   try {
     const startMs = performance.now();
-    for (const monitor of cdn.world.monitors) monitors.push(await startMonitor(cdn, monitor, folder));
+    for (const monitor of cdn.world.monitors) monitors.push(await startMonitor(cdn, monitor, folder.path));
     for (const monitor of monitors) {
       while ((await statesOf(monitor)) === null) {
         if (performance.now() - startMs > START_LIMIT_MS || monitor.child.exitCode !== null)
@@ -95,7 +95,6 @@ async function measure(groups: number, caches: number) {
     clearInterval(counting);
     for (const { child } of monitors) if (child.kill('SIGKILL')) await once(child, 'exit');
     await cdn.close();
-    await rm(folder, { recursive: true, force: true });
   }
 }
 

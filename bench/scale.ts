@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { temporaryFolder } from '../common/testing/folders.ts';
 import type { World } from '../sim/world.ts';
 import { type LargeCdnOptions, largeCdn, polledCaches } from './large-cdn.ts';
 import { MonitorUnderTest } from './monitor-under-test.ts';
@@ -127,8 +127,8 @@ export async function measureBlocks(scenario: Scenario): Promise<void> {
 
 /** Measures the same in distributed mode, for an assignment that gives the group 40,000 cachegroups. */
 export async function measureAssignmentBlock(scenario: Scenario): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'bench-assignment-'));
-  const file = join(folder, 'assignment.json');
+  using folder = temporaryFolder();
+  const file = join(folder.path, 'assignment.json');
   const { cdn, cachegroups } = largeCdn(optionsOf(scenario));
   const names = Array.from(
     { length: 40_000 },
@@ -159,7 +159,6 @@ export async function measureAssignmentBlock(scenario: Scenario): Promise<void> 
     await step(tested, 'distributed mode: /metrics', cores, () => download(`${tested.url}/metrics`));
   } finally {
     await tested.stop();
-    await rm(folder, { recursive: true });
   }
 }
 

@@ -1,8 +1,6 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cachegroupName, monitorName } from '../common/ids.ts';
+import { temporaryFolder } from '../common/testing/folders.ts';
 import { freePort } from '../sim/listening.ts';
 import { SiteBalancer } from '../sim/sites/balancer.ts';
 import { SiteAuthority, writeSiteCertificate } from '../sim/sites/certificates.ts';
@@ -35,8 +33,8 @@ export interface SiteTraffic {
 
 /** Runs three sites of plain servers, 150 ms apart, and counts the bytes at their load balancers. */
 export async function measureSiteTraffic(options: SiteTrafficOptions): Promise<SiteTraffic[]> {
-  const folder = await mkdtemp(join(tmpdir(), 'bench-sites-'));
-  const files = writeSiteCertificate(folder, new SiteAuthority().issue('sites'));
+  using folder = temporaryFolder();
+  const files = writeSiteCertificate(folder.path, new SiteAuthority().issue('sites'));
   const monitors: { name: string; site: string; port: number; sitePort: number }[] = [];
   const balancers = new Map<string, SiteBalancer>();
   for (const site of SITES) {
@@ -77,7 +75,6 @@ export async function measureSiteTraffic(options: SiteTrafficOptions): Promise<S
   } finally {
     for (const result of started) if (result.status === 'fulfilled') await result.value.stop();
     for (const balancer of balancers.values()) await balancer.close();
-    await rm(folder, { recursive: true, force: true });
   }
 }
 

@@ -1,10 +1,9 @@
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer, get, type IncomingMessage } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
+import { temporaryFolder } from '../common/testing/folders.ts';
 import { launchBrowser, missingBrowser, openPage } from '../e2e/ui/browser.ts';
 import { portOf } from '../monitor/testing/servers.ts';
 import { measureHistory } from './history-memory.ts';
@@ -59,8 +58,8 @@ export async function measureWebUi(caches: number, nginx: NginxCaches, port: num
   const intervals = { health: 6000, peers: 1000 };
   const world = largeCdn({ caches, cachePort: nginx.port, peerPort: portOf(peer), intervals });
   const flapping = String(world.caches[2]?.name);
-  const folder = await mkdtemp(join(tmpdir(), 'bench-history-'));
-  const backup = join(folder, 'backup');
+  using folder = temporaryFolder();
+  const backup = join(folder.path, 'backup');
   await measureHistory(
     world.cdn,
     world.caches.map(({ name }) => name),
@@ -100,7 +99,6 @@ export async function measureWebUi(caches: number, nginx: NginxCaches, port: num
     await browser.close();
     await monitor.stop();
     peer.close();
-    await rm(folder, { recursive: true });
   }
 }
 

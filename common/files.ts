@@ -101,24 +101,16 @@ const isFixedInPlace = (error: unknown): boolean => /^(EACCES|EPERM|EROFS|EBUSY)
 
 /** Writes first and truncates afterwards, so that the file keeps its space on the disk. */
 async function overwrite(file: string, content: Buffer): Promise<void> {
-  const handle = await open(file, 'r+');
-  try {
-    await handle.writeFile(content);
-    await handle.truncate(content.length);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(file, 'r+');
+  await handle.writeFile(content);
+  await handle.truncate(content.length);
+  await handle.sync();
 }
 
 async function writeDurably(file: string, content: Buffer): Promise<void> {
-  const handle = await open(file, 'w', 0o644);
-  try {
-    // Other programs read these files, so the umask must not apply.
-    await handle.chmod(0o644);
-    await handle.writeFile(content);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(file, 'w', 0o644);
+  // Other programs read these files, so the umask must not apply.
+  await handle.chmod(0o644);
+  await handle.writeFile(content);
+  await handle.sync();
 }

@@ -1,5 +1,3 @@
-import { getOrCreate } from './maps.ts';
-
 /** A logger. A message states what failed, on which object, what is kept and what to do. */
 export interface Log {
   error(message: string): void;
@@ -50,7 +48,7 @@ export class LogThrottle {
 
   /** Returns true if this failure should be logged now, and records the time if so. */
   admit(topic: string, cause: string, now: number): boolean {
-    const causes = getOrCreate(this.#loggedAt, topic, () => new Map<string, number>());
+    const causes = this.#loggedAt.getOrInsertComputed(topic, () => new Map<string, number>());
     const last = causes.get(cause);
     // A time in the future means that the clock was set back.
     if (last !== undefined && last <= now && now - last < this.#quietMs) return false;

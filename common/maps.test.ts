@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { getOrCreate, keepOnly } from './maps.ts';
+import { keepOnly } from './maps.ts';
 
 it('keepOnly removes the other entries of a map, and reports their values', () => {
   const map = new Map(Object.entries({ a: 1, b: 2, c: 3, d: 4 }));

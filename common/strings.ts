@@ -1,5 +1,3 @@
-import { getOrCreate } from './maps.ts';
-
 /**
  * Compares strings by their UTF-8 bytes, as Go does. JavaScript compares UTF-16 units, which gives a
  * different order beyond U+FFFF.
@@ -54,7 +52,7 @@ export class StringInterner {
   }
 
   list<Text extends string>(texts: readonly Text[]): readonly Text[] {
-    return getOrCreate(this.#results, texts, () => this.#sharedList(texts)) as readonly Text[];
+    return this.#results.getOrInsertComputed(texts, () => this.#sharedList(texts)) as readonly Text[];
   }
 
   #sharedList(texts: readonly string[]): readonly string[] {

@@ -278,6 +278,7 @@ export class Monitoring implements MonitorParts {
         settings: () => settings().monitor,
       }),
       awaitsAssignment: () => this.distributed?.sources.waitingReason != null,
+      reportedDateMs: () => this.distributed?.reports.statuses.origin?.dateMs,
       pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
       pace: () => this.distributed?.known.pace ?? USUAL_PACE,
       onChange: () => this.applyAgain(),

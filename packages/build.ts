@@ -13,5 +13,4 @@ export async function buildServerPackages(folder: string): Promise<readonly stri
   return withStagedFiles((staged) => [buildDeb(staged, folder), buildRpm(staged, folder)]);
 }
 
-if (process.argv[1] === import.meta.filename)
-  for (const file of await buildServerPackages(process.argv[2] ?? '.')) console.log(file);
+if (import.meta.main) for (const file of await buildServerPackages(process.argv[2] ?? '.')) console.log(file);

@@ -26,7 +26,8 @@ export function buildRpm(
  * output if it fails.
  */
 export function runRpmbuild(spec: string, folder: string, defined: Readonly<Record<string, string>>): string {
-  const work = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-rpmbuild-'));
+  using temporary = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tmo-rpmbuild-'));
+  const work = temporary.path;
   const macros = {
     _topdir: work,
     _rpmdir: path.resolve(folder),
@@ -41,7 +42,6 @@ export function runRpmbuild(spec: string, folder: string, defined: Readonly<Reco
     // The code below parses the English output.
     env: { ...process.env, LC_ALL: 'C' },
   });
-  fs.rmSync(work, { recursive: true, force: true });
   if (error !== undefined)
     throw new Error(`rpmbuild: ${error.message}; install the package rpm-build, on Debian rpm`);
   const written = /^Wrote: (.+)$/m.exec(stdout)?.[1];
@@ -49,7 +49,7 @@ export function runRpmbuild(spec: string, folder: string, defined: Readonly<Reco
   return written;
 }
 
-if (process.argv[1] === import.meta.filename) {
+if (import.meta.main) {
   const folder = process.argv[2] ?? '.';
   fs.mkdirSync(folder, { recursive: true });
   console.log(await withStagedFiles((staged) => buildRpm(staged, folder)));

@@ -16,13 +16,9 @@ const names = ['traffic-monitor', 'traffic-monitor-compare'] as const;
 
 /** Lays out the files of both packages as on a server, and removes them after `use`. */
 export async function withStagedFiles<Result>(use: (staged: string) => Result): Promise<Result> {
-  const staged = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-packages-'));
-  try {
-    await stage(staged);
-    return use(staged);
-  } finally {
-    fs.rmSync(staged, { recursive: true, force: true });
-  }
+  using staged = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tmo-packages-'));
+  await stage(staged.path);
+  return use(staged.path);
 }
 
 async function stage(staged: string): Promise<void> {

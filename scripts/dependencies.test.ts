@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { readProjectFile } from './project-files.ts';
 
 interface Manifest {
+  readonly dependencies: Readonly<Record<string, string>>;
   readonly devDependencies: Readonly<Record<string, string>>;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
 }
@@ -29,12 +30,18 @@ function packagesBelow(title: string): string[] {
 }
 
 test('CONTRIBUTING.md has every package, and no other', () => {
-  const named = ['Runtime packages', 'Development packages'].flatMap(packagesBelow);
-  assert.deepEqual(named.sort(), Object.keys(manifest.devDependencies).sort());
+  assert.deepEqual(packagesBelow('Runtime packages').sort(), Object.keys(manifest.dependencies).sort());
+  assert.deepEqual(
+    packagesBelow('Development packages').sort(),
+    Object.keys(manifest.devDependencies).sort(),
+  );
 });
 
 test('every package is pinned to one version', () => {
-  const { node, ...others } = manifest.devDependencies;
+  const { node, ...others }: Manifest['dependencies'] = {
+    ...manifest.dependencies,
+    ...manifest.devDependencies,
+  };
   assert.equal(node, 'file:scripts/node');
   const platforms = JSON.parse(readProjectFile('scripts/node/package.json')) as Manifest;
   const all = { ...others, ...platforms.optionalDependencies };

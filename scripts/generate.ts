@@ -4,7 +4,6 @@ import path from 'node:path';
 import { findTools } from '../e2e/tools/tools.ts';
 import { INSTALL_MANIFEST, installManifest } from './chart/install-manifest.ts';
 import { generatedFiles } from './generated-files.ts';
-import { releasedLists, whyNoHistory } from './promises/released-lists.ts';
 
 const root = path.join(import.meta.dirname, '..');
 
@@ -15,10 +14,6 @@ function write(file: string, text: string): void {
 }
 
 for (const [file, text] of generatedFiles()) write(file, text);
-
-const noHistory = whyNoHistory();
-if (noHistory === null) for (const [file, text] of releasedLists()) write(file, text);
-else console.error(`the lists of released names stay as they are: ${noHistory}`);
 
 // Helm renders the files above, so this comes last.
 const { tools, missing } = findTools(['helm']);

@@ -54,7 +54,7 @@ function copyrightOfSource(name: string): string {
   return `/usr/share/doc/${source}-base/copyright`;
 }
 
-if (process.argv[1] === import.meta.filename) {
+if (import.meta.main) {
   const [target] = process.argv.slice(2);
   if (target === undefined) throw new Error('usage: node scripts/image-base.ts FOLDER');
   writeImageBase(target);

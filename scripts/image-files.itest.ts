@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { testFolder } from '../common/testing/folders.ts';
 import { until } from '../common/testing/waiting.ts';
 import { BackgroundProgram } from '../e2e/api/background-program.ts';
 import { singleCommands } from '../e2e/documents/document-commands.ts';
@@ -15,7 +15,7 @@ import { listPrograms } from './image-programs.ts';
 import { readProjectFile } from './project-files.ts';
 
 describe('the image', () => {
-  const image = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-image-files-'));
+  const image = testFolder({ after });
   let files: readonly string[] = [];
 
   before(async () => {
@@ -26,7 +26,6 @@ describe('the image', () => {
     process.umask(umask);
     files = fs.readdirSync(image, { recursive: true, encoding: 'utf8' });
   });
-  after(() => fs.rmSync(image, { recursive: true, force: true }));
 
   /** Starts Node.js like a container: only with what is in the image. */
   const start = (...args: readonly string[]): string => {

@@ -34,7 +34,7 @@ export async function writeImageFiles(target: string): Promise<void> {
   refusePrograms(target, [nodeInImage, commandInImage]);
 }
 
-if (process.argv[1] === import.meta.filename) {
+if (import.meta.main) {
   const [target] = process.argv.slice(2);
   if (target === undefined) throw new Error('usage: node scripts/image-files.ts FOLDER');
   await writeImageFiles(target);

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { testFolder } from '../common/testing/folders.ts';
 import { listPrograms, refusePrograms } from './image-programs.ts';
 
 test('a program is found by its permission, its content or setuid; a library does not count', (t) => {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-programs-'));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const write = (name: string, mode: number, content = ''): void => {
     const file = path.join(folder, name);
     fs.mkdirSync(path.dirname(file), { recursive: true });

@@ -3,7 +3,6 @@ import path from 'node:path';
 import { isFullRun } from '../common/testing/full-run.ts';
 import { type FileOptions, type Job, program, testFiles, withVariables } from './jobs.ts';
 import { projectRoot, readProjectFile } from './project-files.ts';
-import { releases } from './promises/releases.ts';
 import { slowTitles } from './slow-tests.ts';
 import { isInSuite, matchesAny, type Suite, simulations } from './suites.ts';
 
@@ -99,18 +98,14 @@ export const phases: readonly Phase[] = [
   },
   {
     name: 'upgrade',
-    about: 'upgrades from the earlier releases, on three local nodes (needs root and the Git history)',
+    about: 'the upgrade from the last release and its rollback, on three local nodes (needs root)',
     isOnRequest: true,
-    jobs: longRuns(upgradeTest, ...releases.map((revision) => ({ EARLIER_RELEASE: revision }))),
+    jobs: longRuns(upgradeTest, {}),
   },
   {
     name: 'side-by-side',
-    about: 'monitors of the earlier releases beside current ones (needs the Git history)',
-    isOnRequest: true,
-    jobs: longRuns(
-      'e2e/releases/side-by-side.itest.ts',
-      ...releases.map((revision) => ({ EARLIER_RELEASE: revision })),
-    ),
+    about: 'monitors of the last release beside current ones',
+    jobs: eachFile('e2e/releases/*.itest.ts', [], { limitMs: LONG_LIMIT_MS }),
   },
   {
     name: 'faults',

@@ -85,11 +85,7 @@ function readNode() {
   };
 }
 
-if (process.argv[1] === import.meta.filename) {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-sbom-'));
-  try {
-    console.log(JSON.stringify(createSbom(await build(folder)), null, 2));
-  } finally {
-    fs.rmSync(folder, { recursive: true, force: true });
-  }
+if (import.meta.main) {
+  using folder = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tmo-sbom-'));
+  console.log(JSON.stringify(createSbom(await build(folder.path)), null, 2));
 }

@@ -2,16 +2,15 @@ import assert from 'node:assert/strict';
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
+import { testFolder } from '../common/testing/folders.ts';
 import { until } from '../common/testing/waiting.ts';
 import { type Job, program, testFiles, withVariables } from './jobs.ts';
 import type { TestResult } from './result-reporter.ts';
 
 const runner = path.join(import.meta.dirname, 'test.ts');
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-runner-'));
-after(() => fs.rmSync(folder, { recursive: true }));
+const folder = testFolder({ after });
 
 /** Only these, so that the settings of this run do not reach the inner one. */
 const environment = { PATH: process.env['PATH'] };

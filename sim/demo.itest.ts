@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite, type TestContext, test } from 'node:test';
+import { testFolder } from '../common/testing/folders.ts';
 import { isFullRun } from '../common/testing/full-run.ts';
 import { until } from '../common/testing/waiting.ts';
 import { freePort } from './listening.ts';
@@ -25,8 +25,7 @@ async function runDemo(
     onOutput,
   }: { form?: string[]; args?: string[]; env?: Record<string, string>; onOutput?: Watch },
 ): Promise<Ended> {
-  const folder = mkdtempSync(join(tmpdir(), 'demo-test-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   const script = join(import.meta.dirname, 'demo.ts');
   const monitor = join(import.meta.dirname, 'testing', 'fake-monitor.ts');
   const child = spawn(

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { cachegroupName } from '../common/ids.ts';
+import { testFolder } from '../common/testing/folders.ts';
 import { writeMonitorFiles } from './monitor-process.ts';
 import { SimulatedCdn } from './simulated-cdn.ts';
 import { ask } from './testing/ask.ts';
@@ -19,7 +19,8 @@ test('the documents name the ports at which the caches answer, new ones included
   assert.equal(cdn.trafficOps.content.snapshot.stats.date, 1_700_000_001);
   const { trafficServers } = cdn.trafficOps.content.monitoring;
   assert.equal(trafficServers.length, 4);
-  for (const { ip, port, fqdn } of trafficServers) {
+  for (const { interfaces, port, fqdn } of trafficServers) {
+    const ip = interfaces[0]?.ipAddresses[0]?.address;
     const { status } = await ask(`http://${ip}:${port}/`, { headers: { Host: fqdn } });
     assert.equal(status, 200);
   }
@@ -28,8 +29,7 @@ test('the documents name the ports at which the caches answer, new ones included
 });
 
 test('the two files of a monitor name the simulated Traffic Ops', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'monitor-files-'));
-  t.after(() => rm(folder, { recursive: true }));
+  const folder = testFolder(t);
   const cdn = await SimulatedCdn.start({ world: { edges: 1 } });
   t.after(() => cdn.close());
   const [monitor] = cdn.world.monitors;

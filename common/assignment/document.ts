@@ -1,5 +1,4 @@
 import type { CachegroupName, CdnName, GroupName, MonitorName } from '../ids.ts';
-import { getOrCreate } from '../maps.ts';
 import { byByteOrder } from '../strings.ts';
 
 /**
@@ -109,7 +108,9 @@ export function sameContent(a: AssignmentDocument, b: AssignmentDocument): boole
 const knownGroups = new WeakMap<readonly AssignedGroup[], string>();
 
 function groupsText(groups: readonly AssignedGroup[]): string {
-  return getOrCreate(knownGroups, groups, () => list('groups', sortedBy('name', groups).map(groupLine)));
+  return knownGroups.getOrInsertComputed(groups, () =>
+    list('groups', sortedBy('name', groups).map(groupLine)),
+  );
 }
 
 function groupLine({ name, cachegroups, members }: AssignedGroup): string {

@@ -1,5 +1,4 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
-import { getOrCreate } from '../maps.ts';
 import type { AssignmentDocument, Handover } from './document.ts';
 
 /** A handover in progress. */
@@ -94,7 +93,7 @@ export function ownershipIn(document: AssignmentDocument, nowMs: number): Owners
   const owners = new Map<CachegroupName, GroupName[]>();
   for (const { name, cachegroups } of groups) {
     for (const cachegroup of cachegroups) {
-      getOrCreate(owners, cachegroup, () => []).push(name);
+      owners.getOrInsertComputed(cachegroup, () => []).push(name);
     }
   }
   return { revision, owners, pending: handovers.map((one) => ({ ...one, revision, sinceMs: nowMs })) };

@@ -97,7 +97,7 @@ describe('a deadline', () => {
     const parent = new AbortController();
     const deadline = new Deadline(timeoutError, parent.signal);
     deadline.start(100);
-    deadline.release();
+    deadline[Symbol.dispose]();
     t.mock.timers.tick(100);
     assert.deepEqual([deadline.signal.aborted, getEventListeners(parent.signal, 'abort')], [false, []]);
   });

@@ -180,7 +180,7 @@ export async function retryIfStale<T>(method: Method, send: () => Promise<T>): P
   }
 }
 
-/** Provides the signal for a request, and aborts it on a timeout. Call `release` or `abort` when done. */
+/** Provides the signal for a request, and aborts it on a timeout. Declare it with `using`, or call `abort` when done. */
 export class Deadline {
   readonly #controller = new AbortController();
   readonly #timeoutError: (timeoutMs: number) => Error;
@@ -209,14 +209,14 @@ export class Deadline {
   }
 
   /** Stops the timer and detaches from the parent. The request may go on. */
-  release(): void {
+  [Symbol.dispose](): void {
     clearTimeout(this.#timer);
     this.#parent?.removeEventListener('abort', this.abort);
   }
 
-  /** Releases the deadline, and aborts the request if it is still running. */
+  /** Disposes of the deadline, and aborts the request if it is still running. */
   readonly abort = (): void => {
-    this.release();
+    this[Symbol.dispose]();
     this.#controller.abort();
   };
 }

@@ -6,7 +6,6 @@ import {
   type SecureContext,
   type SecureContextOptions,
 } from 'node:tls';
-import { getOrCreate } from '../maps.ts';
 import { certificatesIn } from '../pem.ts';
 
 /** Returns the authorities of the operating system, of Node.js and of `NODE_EXTRA_CA_CERTS`. */
@@ -37,12 +36,12 @@ export function trustContext({ ca, cert, key }: Trust = {}): SecureContext {
   if (ca !== undefined || cert !== undefined) return create();
   // Parsing the system's authorities takes tens of milliseconds.
   const defaults = getCACertificates('default');
-  return getOrCreate(systemContexts, defaults, create);
+  return systemContexts.getOrInsertComputed(defaults, create);
 }
 
 /** Returns those authorities of a context from `trustContext` that have issued this certificate. */
 export function trustedIssuersOf(certificate: X509Certificate, context: SecureContext): X509Certificate[] {
-  const bySubject = getOrCreate(parsedAuthorities, context, () =>
+  const bySubject = parsedAuthorities.getOrInsertComputed(context, () =>
     Map.groupBy([givenAuthorities.get(context) ?? []].flat().flatMap(readable), ({ subject }) => subject),
   );
   return (bySubject.get(certificate.issuer) ?? []).filter((issuer) => certificate.checkIssued(issuer));

@@ -201,26 +201,22 @@ export class KubeApi {
     body?: { readonly type: string; readonly text: string },
   ): Promise<string> {
     const request = requestName(method, path);
-    const deadline = new Deadline(
+    using deadline = new Deadline(
       (ms) => new UnreachableError(request, `no complete answer within ${ms} ms`),
       options.signal,
     );
-    try {
-      await this.#options.limit?.turn(deadline.signal);
-      const deadlineMs = options.deadlineMs ?? this.#options.deadlineMs ?? DEFAULT_DEADLINE_MS;
-      deadline.start(deadlineMs);
-      const endMs = this.#clock.now() + deadlineMs;
-      const exchange: KubeRequest = {
-        method,
-        path,
-        signal: deadline.signal,
-        ...(body === undefined ? {} : { contentType: body.type, body: body.text }),
-      };
-      if (options.noRetry === true) return await this.#send(request, exchange);
-      return await this.#sendWithRetries(request, exchange, endMs);
-    } finally {
-      deadline.release();
-    }
+    await this.#options.limit?.turn(deadline.signal);
+    const deadlineMs = options.deadlineMs ?? this.#options.deadlineMs ?? DEFAULT_DEADLINE_MS;
+    deadline.start(deadlineMs);
+    const endMs = this.#clock.now() + deadlineMs;
+    const exchange: KubeRequest = {
+      method,
+      path,
+      signal: deadline.signal,
+      ...(body === undefined ? {} : { contentType: body.type, body: body.text }),
+    };
+    if (options.noRetry === true) return await this.#send(request, exchange);
+    return await this.#sendWithRetries(request, exchange, endMs);
   }
 
   /** Retries while the server sends Retry-After and the deadline allows it. */

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
+import { testFolder } from '../testing/folders.ts';
 import { InClusterCredentials, ownNamespace } from './credentials.ts';
 
 const IN_POD = { KUBERNETES_SERVICE_HOST: '198.19.0.1', KUBERNETES_SERVICE_PORT: '6443' };
 
 /** Creates the files of a service account. `write` replaces one. */
 async function serviceAccount(t: TestContext) {
-  const directory = await mkdtemp(path.join(tmpdir(), 'service-account-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = testFolder(t);
   const write = (name: string, content: string) => writeFile(path.join(directory, name), content);
   await write('token', 'one\n');
   await write('ca.crt', 'CA one');

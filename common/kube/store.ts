@@ -82,10 +82,8 @@ export class Store<T extends KubeObject> {
   #put(key: string, object: Stored<T>): void {
     this.#drop(key);
     this.#objects.set(key, object);
-    for (const [index, value] of this.#indexEntriesOf(object)) {
-      const keys = index.get(value) ?? new Set();
-      index.set(value, keys.add(key));
-    }
+    for (const [index, value] of this.#indexEntriesOf(object))
+      index.getOrInsertComputed(value, () => new Set()).add(key);
   }
 
   #drop(key: string): void {

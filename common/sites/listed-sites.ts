@@ -1,7 +1,6 @@
 import { isUnplaced, unplacedWarning } from '../assignment/closest.ts';
 import { cachegroupFinder } from '../assignment/listed-cachegroups.ts';
 import { type GroupName, groupName } from '../ids.ts';
-import { getOrCreate } from '../maps.ts';
 import type { Coordinates, MonitoringConfig } from '../snapshot/monitoring.ts';
 import { SITE_PREFIX } from '../snapshot/parameters.ts';
 import { byByteOrder } from '../strings.ts';
@@ -44,7 +43,7 @@ export function listedSites(
     if (coordinates === null) warnings.push(noPlace(parameter, typedName));
     const name = groupName(cachegroup ?? typedName);
     if (isUnplaced(coordinates)) warnings.push(unplacedWarning(`site "${name}"`, name));
-    const site = getOrCreate(found, name, () => ({ name, coordinates, urls: [] }));
+    const site = found.getOrInsertComputed(name, () => ({ name, coordinates, urls: [] }));
     for (const url of urls) if (!site.urls.includes(url)) site.urls.push(url);
   }
   return { sites: [...found.values()].sort((a, b) => byByteOrder(a.name, b.name)), warnings };

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { testFolder } from './folders.ts';
 import { type CertificateOptions, issueCertificate, type KeyPair } from './issue-certificate.ts';
 
 /** Certificates and a key in PEM. */
@@ -35,8 +35,7 @@ export function makeChain(t: TestContext, names: string): CertificateChain {
   const root = issueCertificate({ subject: '/CN=root', isAuthority: true });
   const issuer = issueCertificate({ subject: '/CN=intermediate', isAuthority: true, issuer: root });
   const leaf = issueCertificate({ subject: '/CN=leaf', names, issuer });
-  const folder = mkdtempSync(join(tmpdir(), 'chain-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   const rootFile = join(folder, 'root.crt');
   writeFileSync(rootFile, root.cert);
   return {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { readRunbooks } from '../../common/runbook-pages.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import type { KubeObject } from '../api/rest.ts';
 import { missingPromtool, promtool } from '../rules/promtool.ts';
 import { programSets } from '../tools/programs.ts';
@@ -67,8 +67,7 @@ function assertLinks(
     alertname,
     exp_alerts: [{ exp_labels: labels, exp_annotations }],
   }));
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'links-'));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const file = path.join(folder, 'test.yaml');
   fs.writeFileSync(path.join(folder, 'rules.yaml'), JSON.stringify({ groups: [{ name: 'links', rules }] }));
   const tests = [{ interval: '1m', input_series, alert_rule_test }];

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reportTime } from '../../common/testing/timings.ts';
+import { whyNoCluster } from './requirements.ts';
 import { tryInlineCommands } from './testing/documents/inline-commands.ts';
 import { controlPlaneFaults } from './testing/faults/control-plane-faults.ts';
 import { type Allowed, type Fault, noFailures } from './testing/faults/fault.ts';
@@ -19,7 +20,6 @@ import {
   withBadTrafficOps,
   withoutTrafficOps,
 } from './testing/faults/traffic-ops-faults.ts';
-import { whyNoCluster } from './requirements.ts';
 import { detectionMs } from './testing/workload.ts';
 
 const missing = whyNoCluster();
@@ -29,8 +29,7 @@ const length: Length = process.env['FAULTS'] === 'full' ? 'full' : 'short';
 /** Selects only the faults whose names contain this string. */
 const only = process.env['FAULTS_ONLY'];
 const write = process.env['FAULTS_WRITE'];
-const mayWrite =
-  (length === 'full' ? write !== 'no' : write === 'yes') && only === undefined;
+const mayWrite = (length === 'full' ? write !== 'no' : write === 'yes') && only === undefined;
 const reportFile = path.join(import.meta.dirname, 'FAULTS.md');
 
 const clusterFaults = [...nodeFaults, ...podFaults, ...controlPlaneFaults];
@@ -128,10 +127,7 @@ describe('a router that sends ten requests a second to the Service', {
     await view.stop();
     await stage.uninstall();
     const definition = 'CustomResourceDefinition trafficmonitorgroups.trafficcontrol.cdn';
-    assert.deepEqual(await stage.leftovers(), [
-      definition,
-      'Secret traffic-ops',
-    ]);
+    assert.deepEqual(await stage.leftovers(), [definition, 'Secret traffic-ops']);
   });
 });
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CacheName, cachegroupName } from '../../common/ids.ts';
 import type { Change } from '../../monitor/api/web-ui-routes.ts';
-import { CdnFixture, isReady } from './testing/cdn-fixture.ts';
 import { whyNoCluster } from './requirements.ts';
+import { CdnFixture, isReady } from './testing/cdn-fixture.ts';
 
 const missing = whyNoCluster();
 if (missing !== null) console.log(`SKIPPED: the history on a cluster: ${missing}`);
@@ -52,7 +52,7 @@ test('a rolling restart of all monitors loses no incident', { skip: missing ?? f
   };
 
   for (const [group, location] of Object.entries(groups))
-    await fixture.applyGroup(group, undefined, cachegroupName(location));
+    await fixture.applyGroup(group, null, cachegroupName(location));
   await cluster.until('four ready monitors', async () => readyPods().length === 4, ROLLOUT_MS);
   await outage();
   const [first] = failed;

@@ -4,16 +4,10 @@ import { type CacheName, cachegroupName } from '../../common/ids.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { CacheFaults, cycleFaults } from '../distributed/testing/cache-faults.ts';
 import { type PollingGap, Sampler } from '../distributed/testing/sampler.ts';
+import { whyNoCluster } from './requirements.ts';
 import { CdnFixture, isReady } from './testing/cdn-fixture.ts';
 import { CpuWaitMeter } from './testing/cpu-scheduling.ts';
-import { whyNoCluster } from './requirements.ts';
-import {
-  cdnSize,
-  NEVER_FOUND_MS,
-  detectionMs,
-  faultCycle,
-  intervals,
-} from './testing/workload.ts';
+import { cdnSize, detectionMs, faultCycle, intervals, NEVER_FOUND_MS } from './testing/workload.ts';
 
 const missing = whyNoCluster();
 if (missing !== null) console.log(`SKIPPED: operator and monitors on a cluster: ${missing}`);
@@ -107,9 +101,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     reportTime('six monitors ready and settled', performance.now() - startMs);
     for (const group of groups) {
       assert.equal((await cachesOf(group)).length, cdnSize.edges / groups.length, group);
-      const node = nodeOf(group);
-      if (node === undefined) continue;
-      for (const pod of fixture.podsOf(group)) assert.equal(pod.spec.nodeName, node.name);
+      for (const pod of fixture.podsOf(group)) assert.equal(pod.spec.nodeName, nodeOf(group));
     }
     const caches = fixture.cdn.world.caches.map(({ name }) => name);
     const monitors = fixture.pods.map(({ metadata }) => fixture.sampled(metadata.name));
@@ -167,7 +159,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
   });
 
   test('a new group gets its share, and hands it over before it is deleted', async () => {
-    await fixture.applyGroup('south', undefined, locationOf('south'));
+    await fixture.applyGroup('south', null, locationOf('south'));
     await until(
       'its monitors to poll',
       async () =>

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
+import { temporaryFolder } from '../../common/testing/folders.ts';
 import { cacheFolder } from '../tools/tool-cache.ts';
 import { Buildah } from './buildah.ts';
 import { run } from './host-command.ts';
@@ -19,7 +19,8 @@ export async function pauseArchive(): Promise<string> {
 }
 
 async function build(archive: string): Promise<void> {
-  const context = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-pause-'));
+  using temporary = temporaryFolder();
+  const context = temporary.path;
   const buildah = new Buildah();
   try {
     const program = path.join(context, 'pause');
@@ -28,6 +29,5 @@ async function build(archive: string): Promise<void> {
     await buildah.build({ name: pauseImage, dockerfile: path.join(source, 'Dockerfile'), context }, archive);
   } finally {
     await buildah.close();
-    fs.rmSync(context, { recursive: true });
   }
 }

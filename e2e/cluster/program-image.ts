@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { BUILD_FILE } from '../../common/program-info.ts';
+import { temporaryFolder } from '../../common/testing/folders.ts';
 import { writeImageBase } from '../../scripts/image-base.ts';
 import { writeImageFiles } from '../../scripts/image-files.ts';
 import { cacheFolder } from '../tools/tool-cache.ts';
@@ -15,13 +15,9 @@ const root = path.join(import.meta.dirname, '../..');
 
 /** Returns the archive of the image built from the project's Dockerfile. Rebuilds only after a change. */
 export async function programArchive(): Promise<string> {
-  const content = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-image-'));
-  try {
-    await writeImageFiles(path.join(content, 'image'));
-    return await archiveOf(content);
-  } finally {
-    fs.rmSync(content, { recursive: true, force: true });
-  }
+  using content = temporaryFolder();
+  await writeImageFiles(path.join(content.path, 'image'));
+  return await archiveOf(content.path);
 }
 
 async function archiveOf(content: string): Promise<string> {

@@ -12,9 +12,9 @@ import { chartFolder } from '../chart/helm.ts';
 import { CacheFaults } from '../distributed/testing/cache-faults.ts';
 import { imageValues } from './image-name.ts';
 import { whyNoCluster } from './requirements.ts';
-import type { HttpGet } from './testing/local-cluster.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
 import { RouterView } from './testing/faults/router-view.ts';
+import type { HttpGet } from './testing/local-cluster.ts';
 import { LocalCluster } from './testing/local-cluster.ts';
 import { intervals } from './testing/workload.ts';
 

@@ -5,12 +5,12 @@ import { reportTime } from '../../common/testing/timings.ts';
 import { routerServiceName } from '../../operator/resources/names.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { chartFolder, type Values } from '../chart/helm.ts';
+import { buildLastRelease, type ReleasedChart } from '../releases/last-release.ts';
 import { imageValues } from './image-name.ts';
 import { programArchive } from './program-image.ts';
 import { whyNoCluster } from './requirements.ts';
 import { isReady, type Pod } from './testing/cdn-fixture.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
-import { buildLastRelease, type ReleasedChart } from '../releases/last-release.ts';
 import { type FailingCaches, watchFailingCaches } from './testing/faults/router-view.ts';
 import { objectsWithIds } from './testing/inventory.ts';
 import { LocalCluster } from './testing/local-cluster.ts';
@@ -112,10 +112,7 @@ describe('an upgrade from the last release', { skip: missing ?? false, timeout: 
     await untilWebUi(cluster);
     reportTime(`${what}: slowest detection`, slowestMs);
     assert.deepEqual([refusals, falseDownExamples], [[], []]);
-    assert.ok(
-      slowestMs <= NEVER_FOUND_MS,
-      `broken but available: ${slowestWhere}`,
-    );
+    assert.ok(slowestMs <= NEVER_FOUND_MS, `broken but available: ${slowestWhere}`);
     return [...before].filter(([name, uid]) => now.get(name) !== uid).map(([name]) => name);
   };
   const upgrade = () => run(cluster.image.name, 'upgrade', 'tm', chartFolder);

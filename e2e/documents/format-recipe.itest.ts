@@ -1,11 +1,12 @@
 /** Follows the recipe for a payload format in a copy of the project. */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import os from 'node:os';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { projectRoot, readProjectFile } from '../../scripts/project-files.ts';
@@ -37,8 +38,7 @@ function readRecipe(): Recipe {
 
 /** Returns a copy of the monitor's sources with the recipe's format. */
 function projectWith(t: TestContext, recipe: Recipe): string {
-  const root = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-recipe-'));
-  t.after(() => fs.rmSync(root, { recursive: true, force: true }));
+  const root = testFolder(t);
   for (const name of ['common', 'monitor', 'package.json', 'tsconfig.json'])
     fs.cpSync(path.join(projectRoot, name), path.join(root, name), { recursive: true });
   for (const name of ['docs', 'node_modules'])
@@ -58,7 +58,7 @@ function projectWith(t: TestContext, recipe: Recipe): string {
     /^export const FORMATS.*= \[/m,
     "import { tinycache } from './tinycache.ts';\n$&tinycache,",
   );
-    edit(recipe.pollingFormatsFile, /const POLLING_FORMATS.*\[/, "$&'tinycache',");
+  edit(recipe.pollingFormatsFile, /const POLLING_FORMATS.*\[/, "$&'tinycache',");
   write(
     'tsconfig.recipe.json',
     JSON.stringify({
@@ -92,43 +92,43 @@ function moveToTinycache({ trafficOps }: SimulatedCdn, url: string): void {
 }
 
 describe(`a payload format written after ${DOCUMENT}`, () => {
-    const recipe = readRecipe();
+  const recipe = readRecipe();
 
-    test('passes the type check and its tests', async (t) => {
-      const shell = {
-        folder: projectWith(t, recipe),
-        environment: { PATH: `${path.dirname(process.execPath)}:${process.env['PATH']}` },
-      };
-      await runCommands('node_modules/.bin/tsc -p tsconfig.recipe.json >&2', shell);
-      const report = await runCommands(
-        'node --test --test-isolation=none --test-reporter=tap monitor/parse/{tinycache,formats}.test.ts',
-        shell,
-      );
-      assert.match(report, /^ok \d+ - cannot be read without a load$/m);
-    });
-
-    test('is used by a running monitor once the profile names it', async (t) => {
-      const main = path.join(projectWith(t, recipe), 'monitor/main.ts');
-      const intervals = { health: 200, stat: 200, peers: 200, trafficOps: 200 };
-      const cdn = await SimulatedCdn.start({ world: { edges: 2, mids: 0, cachegroups: 1, intervals } });
-      t.after(() => cdn.close());
-      const folder = await MonitorFolder.create(t, cdn);
-      folder.write({ monitor: { stat_polling: true } });
-      await folder.untilOpen(folder.start(t, [process.execPath, main]));
-
-      moveToTinycache(cdn, await startTinycache(t, recipe.response));
-      const read = async (route: string) => {
-        const { status, text } = await folder.get(route);
-        return status === 200 ? JSON.parse(text) : null;
-      };
-      for (const { name } of cdn.world.caches) {
-        await until(`${name} is available, with the load and statistics of the example`, async () => {
-          const status = (await read('/api/cache-statuses'))?.[name];
-          const hits = (await read('/publish/CacheStats?stats=ats.hits'))?.caches[name]?.['ats.hits']?.[0];
-          return (
-            status?.combined_available === true && status.load_average === 0.3 && String(hits?.value) === '12'
-          );
-        });
-      }
-    });
+  test('passes the type check and its tests', async (t) => {
+    const shell = {
+      folder: projectWith(t, recipe),
+      environment: { PATH: `${path.dirname(process.execPath)}:${process.env['PATH']}` },
+    };
+    await runCommands('node_modules/.bin/tsc -p tsconfig.recipe.json >&2', shell);
+    const report = await runCommands(
+      'node --test --test-isolation=none --test-reporter=tap monitor/parse/{tinycache,formats}.test.ts',
+      shell,
+    );
+    assert.match(report, /^ok \d+ - cannot be read without a load$/m);
   });
+
+  test('is used by a running monitor once the profile names it', async (t) => {
+    const main = path.join(projectWith(t, recipe), 'monitor/main.ts');
+    const intervals = { health: 200, stat: 200, peers: 200, trafficOps: 200 };
+    const cdn = await SimulatedCdn.start({ world: { edges: 2, mids: 0, cachegroups: 1, intervals } });
+    t.after(() => cdn.close());
+    const folder = await MonitorFolder.create(t, cdn);
+    folder.write({ monitor: { stat_polling: true } });
+    await folder.untilOpen(folder.start(t, [process.execPath, main]));
+
+    moveToTinycache(cdn, await startTinycache(t, recipe.response));
+    const read = async (route: string) => {
+      const { status, text } = await folder.get(route);
+      return status === 200 ? JSON.parse(text) : null;
+    };
+    for (const { name } of cdn.world.caches) {
+      await until(`${name} is available, with the load and statistics of the example`, async () => {
+        const status = (await read('/api/cache-statuses'))?.[name];
+        const hits = (await read('/publish/CacheStats?stats=ats.hits'))?.caches[name]?.['ats.hits']?.[0];
+        return (
+          status?.combined_available === true && status.load_average === 0.3 && String(hits?.value) === '12'
+        );
+      });
+    }
+  });
+});

@@ -43,7 +43,7 @@ describe('every program', () => {
       ['monitor/main.ts', 1, /Unknown argument --what; usage: node monitor\/main\.ts --opsCfg FILE --config/],
       ['monitor/compare.ts', 2, /--what/],
       ['operator/main.ts', 1, /unknown argument --what; usage: node operator\/main\.ts, without arguments/],
-      ['operator/release/main.ts', 1, /usage: node operator\/release\/main\.ts apply\|remove\|check/],
+      ['operator/release/main.ts', 1, /usage: node operator\/release\/main\.ts apply\|check/],
       ['sim/demo.ts', 1, /--what/],
       ['sim/main.ts', 1, /--what/],
     ] as const) {

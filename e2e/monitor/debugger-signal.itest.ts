@@ -2,13 +2,14 @@
  * SIGUSR1 makes Node.js open its debugger, unless the program or an option prevents it. Log rotation often
  * sends this signal.
  */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
@@ -70,8 +71,7 @@ describe('SIGUSR1 before the program handles it', { concurrency: 2 }, () => {
 
 /** An operator whose API server and Traffic Ops answer every request with 503. */
 async function startOperator(t: TestContext): Promise<{ operator: OperatorProcess; log: string }> {
-  const logFolder = mkdtempSync(join(tmpdir(), 'operator-'));
-  t.after(() => rmSync(logFolder, { recursive: true, force: true }));
+  const logFolder = testFolder(t);
   const kubeconfig = join(logFolder, 'kubeconfig');
   const down = await httpServer(t, (_request, response) => response.writeHead(503).end());
   const server = `http://127.0.0.1:${down.port}`;

@@ -1,10 +1,11 @@
 /** Runs the real thread pool against a resolver that never returns for some names. No query leaves the process. */
+
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
 
@@ -46,8 +47,7 @@ const programFor = (port: number): string => `
 const skip = spawnSync('cc', ['--version']).status !== 0 && 'cc is missing: apt-get install gcc libc6-dev';
 
 it('names that never resolve delay no other name, in any client', { skip }, async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'slow-names-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const library = join(folder, 'resolver.so');
   execFileSync('cc', ['-shared', '-fPIC', '-o', library, '-xc', '-', '-ldl'], { input: RESOLVER });
   const { port } = await httpServer(t, (_, response) => response.end('ok'));

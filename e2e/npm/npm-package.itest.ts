@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { readBuildInfo } from '../../common/program-info.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { commands } from '../../scripts/build/programs.ts';
 import { listProjectFiles, projectRoot } from '../../scripts/project-files.ts';
@@ -20,7 +20,7 @@ const nodes = new Map([
 ]);
 
 describe('the npm package', () => {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-npm-'));
+  const folder = testFolder({ after });
   const commandFile = (name: string): string => path.join(folder, 'user/node_modules/.bin', name);
 
   /** Runs a program in a folder, with a Node.js, and returns its output. */
@@ -44,7 +44,6 @@ describe('the npm package', () => {
     // Works without a registry, because the package needs no others.
     run(user, here, 'npm', 'install', '--offline', '--no-audit', path.join(clone, tarball));
   });
-  after(() => fs.rmSync(folder, { recursive: true, force: true }));
 
   test('has the programs and their documents, and no sources or tests', () => {
     const installed = path.join(folder, 'user/node_modules/traffic-monitor-operator');

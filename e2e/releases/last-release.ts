@@ -1,7 +1,8 @@
 /** Builds the last release from the Git history, with its own packages. */
-import fs from 'node:fs';
-import os from 'node:os';
+
+import type fs from 'node:fs';
 import path from 'node:path';
+import { temporaryFolder } from '../../common/testing/folders.ts';
 import { projectRoot } from '../../scripts/project-files.ts';
 import { lastRelease } from '../../scripts/promises/last-release.ts';
 import { run } from '../cluster/host-command.ts';
@@ -15,7 +16,7 @@ export interface ReleasedChart {
 
 /** Returns a temporary folder with its sources and its `dist`. */
 export async function checkOutLastRelease(): Promise<fs.DisposableTempDir> {
-  const folder = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tmo-released-'));
+  const folder = temporaryFolder();
   await run('git', 'clone', '--quiet', '--shared', '--no-checkout', projectRoot, folder.path);
   await run('git', '-C', folder.path, 'checkout', '--quiet', '--detach', lastRelease);
   await run('npm', 'ci', '--prefix', folder.path);

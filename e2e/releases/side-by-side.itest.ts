@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
-import type { Program } from '../../monitor/testing/monitor-child.ts';
 import { read } from '../../monitor/api/reader.ts';
 import { snapshotState } from '../../monitor/api/snapshot-state-route.ts';
+import type { Program } from '../../monitor/testing/monitor-child.ts';
 import { freePort } from '../../sim/listening.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { Fleet } from '../distributed/testing/fleet.ts';
@@ -53,8 +53,7 @@ async function runBeside(t: TestContext, released: Program): Promise<void> {
       // The other groups may be slow to answer, if this machine is busy.
       monitorCfg: { second_opinion_ms: 30_000 },
       trafficOps: new Map([['emea', network.trafficOps]]),
-      programOf: (name) =>
-        OLD.includes(name) ? released : undefined,
+      programOf: (name) => (OLD.includes(name) ? released : undefined),
     },
     ownersFrom(0),
   );
@@ -79,15 +78,15 @@ async function runBeside(t: TestContext, released: Program): Promise<void> {
 
   await t.test('while caches fail and recover', failEach);
 
-    await t.test('while another group takes over after a lost path, and hands back', async () => {
-      network.set(cachegroup, 'reset');
-      // The group with the faster probes wins.
-      await untilPolledBy('emea,amer', 'emea,apac');
-      await verdicts.change(name, { loadAverage: 60 }, false);
-      await verdicts.change(name, { loadAverage: 0.2 }, true);
-      network.set(cachegroup, null);
-      await untilPolledBy('emea');
-    });
+  await t.test('while another group takes over after a lost path, and hands back', async () => {
+    network.set(cachegroup, 'reset');
+    // The group with the faster probes wins.
+    await untilPolledBy('emea,amer', 'emea,apac');
+    await verdicts.change(name, { loadAverage: 60 }, false);
+    await verdicts.change(name, { loadAverage: 0.2 }, true);
+    network.set(cachegroup, null);
+    await untilPolledBy('emea');
+  });
 
   await t.test('while overloaded caches are handed over, and afterwards', async () => {
     for (const one of samples) await verdicts.change(one.name, { loadAverage: 60 }, false);
@@ -103,8 +102,7 @@ async function closePorts(t: TestContext, released: Program): Promise<void> {
   t.after(() => cdn.close());
   const groups = ['old', 'current'];
   const cachegroups = [...new Set(cdn.world.caches.map(({ cachegroup }) => cachegroup))];
-  const programOf = (name: string) =>
-    name === 'old-0' ? released : undefined;
+  const programOf = (name: string) => (name === 'old-0' ? released : undefined);
   const owners = new Map(groups.map((name, index) => [groupName(name), cachegroups.slice(index, index + 1)]));
   const fleet = await Fleet.start(t, cdn, { groups, membersEach: 1, redundancy: 'All', programOf }, owners);
   await fleet.untilOpen();

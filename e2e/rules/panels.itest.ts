@@ -232,7 +232,7 @@ it('each monitor shows why it refuses routers, and a cache is no monitor', { ski
   }));
   const cache = { 'up{cache="edge-1"}': 1, 'process_open_fds{cache="edge-1"}': 9 };
   const shown = Object.fromEntries(states.map((_, state) => [`{cdn="cdn1",instance="tm-${state}"}`, state]));
-    assertShown([...monitors, cache], { 'Which monitors serve?': shown, 'Open files': {} });
+  assertShown([...monitors, cache], { 'Which monitors serve?': shown, 'Open files': {} });
 });
 
 it('the traffic of a cache counts once, even if several monitors poll it', { skip }, () => {

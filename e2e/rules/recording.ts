@@ -1,7 +1,6 @@
 /** Scrapes a simulated CDN as the manual tells Prometheus to, and keeps the series for promtool. */
 import assert from 'node:assert/strict';
 import { load } from 'js-yaml';
-import { getOrCreate } from '../../common/maps.ts';
 import { readProjectFile } from '../../scripts/project-files.ts';
 import { codeIn } from '../documents/markdown.ts';
 import { askAll } from '../simulation/router.ts';
@@ -113,7 +112,7 @@ export class Recording {
     for (const [, name, own, value = ''] of lines.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
       const renamed = own?.replace(/\w+(?==")/g, (label) => (label in target ? `exported_${label}` : label));
       const series = `${name}{${(renamed ? [...added, renamed] : added).join()}}`;
-      getOrCreate(this.#series, series, () => [])[this.#scrapes] = value;
+      this.#series.getOrInsertComputed(series, () => [])[this.#scrapes] = value;
     }
   }
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { MetricsRegistry } from '../../monitor/serve/metrics/registry.ts';
 import { monitorOf } from '../../monitor/serve/testing/monitor-state.ts';
 import { textOf } from '../../monitor/serve/testing/reply-text.ts';
@@ -51,8 +51,7 @@ describe('promtool', { skip }, () => {
         .replaceAll('$__range', '1h')
         .replace(/\$\{?\w+\}?/g, 'x'),
     }));
-    const folder = fs.mkdtempSync(path.join(tmpdir(), 'queries-'));
-    t.after(() => fs.rmSync(folder, { recursive: true }));
+    const folder = testFolder(t);
     const file = path.join(folder, 'queries.yaml');
     fs.writeFileSync(file, JSON.stringify({ groups: [{ name: 'dashboards', rules }] }));
     const { status, output } = promtool(['check', 'rules', file]);

@@ -1,5 +1,4 @@
 /** Counts the work of a fleet: while all is calm, and then in ever larger outages. */
-import { getOrCreate } from '../../common/maps.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import { SimulatedCdn } from './simulated-cdn.ts';
 
@@ -118,7 +117,7 @@ function countTraffic({ network, monitors }: SimulatedCdn): Pick<Costs, 'routes'
   for (const served of network.traffic.values()) {
     let bytes = 0;
     for (const [route, { requests, receivedBytes, sentBytes }] of served) {
-      const rate = getOrCreate(routes, route, () => ({ requests: 0, bytes: 0 }));
+      const rate = routes.getOrInsertComputed(route, () => ({ requests: 0, bytes: 0 }));
       rate.requests += requests / seconds / monitors.length;
       rate.bytes += (receivedBytes + sentBytes) / seconds / monitors.length;
       bytes += (receivedBytes + sentBytes) / seconds;

@@ -1,5 +1,4 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { Traffic } from '../../monitor/serve/http/peer-traffic.ts';
 import { oneOf } from '../../sim/seeded-random.ts';
@@ -151,8 +150,12 @@ export class SimulatedNetwork {
       },
       onData: (bytes, to) => {
         if (to === 'server') route = targetOf(bytes)?.split('?')[0] ?? route;
-        const routes = getOrCreate(this.traffic, name, () => new Map<string, Traffic>());
-        const traffic = getOrCreate(routes, route, () => ({ requests: 0, receivedBytes: 0, sentBytes: 0 }));
+        const routes = this.traffic.getOrInsertComputed(name, () => new Map<string, Traffic>());
+        const traffic = routes.getOrInsertComputed(route, () => ({
+          requests: 0,
+          receivedBytes: 0,
+          sentBytes: 0,
+        }));
         traffic[to === 'server' ? 'receivedBytes' : 'sentBytes'] += bytes.length;
         if (to === 'server') traffic.requests++;
       },

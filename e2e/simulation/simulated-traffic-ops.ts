@@ -1,4 +1,3 @@
-import { getOrCreate } from '../../common/maps.ts';
 import { type Database, TrafficOpsApi } from '../../sim/traffic-ops-api.ts';
 import { type DocumentName, ServedDocument } from '../../sim/traffic-ops-http.ts';
 import type { Accept } from './machine/connection.ts';
@@ -51,8 +50,8 @@ export class SimulatedTrafficOps {
   }
 
   #document(name: DocumentName, snapshot: SimulatedSnapshot, mode: Mode): ServedDocument {
-    const documents = getOrCreate(this.#documents, snapshot, () => new Map<string, ServedDocument>());
-    return getOrCreate(documents, mode + name, () =>
+    const documents = this.#documents.getOrInsertComputed(snapshot, () => new Map<string, ServedDocument>());
+    return documents.getOrInsertComputed(mode + name, () =>
       ServedDocument.of(name === 'snapshot' ? this.#crConfig(snapshot) : this.#monitoring(snapshot, mode)),
     );
   }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { withCaches } from '../../common/snapshot/cdn-file/testing/examples.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorChild } from '../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
@@ -34,8 +34,7 @@ test('a cache without an exporter shows the time of its service URL, and no load
   skip: missingBrowser ?? false,
 }, async (t) => {
   const { port } = await httpServer(t, (_, response) => void setTimeout(() => response.end(), 1200));
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-ui-'));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const file = path.join(folder, 'cdn.yaml');
   fs.writeFileSync(
     file,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { dump } from 'js-yaml';
 import type { Page } from 'playwright-core';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorChild } from '../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
@@ -104,8 +104,7 @@ const PROFILE = { 'health.service.url': 'http://${hostname}/', 'health.connectio
 
 /** Starts a monitor with these cachegroups in its own CDN file, and waits until it is ready. */
 async function startMonitor(t: TestContext, name: string, port: number, cachegroups: object, config = {}) {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-ui-'));
-  t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   const [file, cfg] = [path.join(folder, 'cdn.yaml'), path.join(folder, 'monitor.cfg')];
   fs.writeFileSync(
     file,

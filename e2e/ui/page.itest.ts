@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
+import { seenBy } from '../../monitor/health/explanation.ts';
 import { viewKeys, views } from '../../monitor/ui/page/page-state.ts';
 import { type Behaviour, healthy } from '../../sim/simulated-cache.ts';
 import { withoutHalf } from '../../sim/traffic-ops.ts';
@@ -220,6 +221,7 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
     await replaceCells(page, {
       upFrom: 'amer',
       reason: 'REPORTED - down from emea, up from amer: connection refused',
+      cause: seenBy(['emea'], 'connection refused', { by: 'amer', problem: null }),
     });
     await notice.waitFor();
     assert.match((await notice.textContent()) ?? '', /cannot reach 2 caches of .*, but amer can/);

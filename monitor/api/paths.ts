@@ -9,7 +9,7 @@ export const SNAPSHOT_STATE_ROUTE = '/api/snapshot-state';
 export const SECOND_OPINION_ROUTE = '/api/second-opinion';
 export const NEWS_ROUTE = '/api/verdict-news';
 
-/** Asks for findings in `/publish/CrStates?raw`. It is a header, so that the URL stays that of the Go monitor. */
+/** Asks for findings in `/publish/CrStates`. It is a header, so that the URL stays that of the Go monitor. */
 export const FINDINGS_HEADER = 'tm-findings';
 
 /** The routes that a Go monitor lacks. One in legacy mode has only some. */

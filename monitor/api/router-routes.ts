@@ -39,7 +39,7 @@ export const routerRoutes: readonly RouteDescription[] = [
     parameters: [
       flag('raw', "Only this monitor's own verdicts, without peers and minimums. It needs no quorum."),
       flag('local', "In distributed mode, only the caches that this monitor's group polls."),
-      { ...query(FINDINGS_HEADER, 'With `raw`, any value adds `findings`. Peers send it.'), in: 'header' },
+      { ...query(FINDINGS_HEADER, 'Any value adds `findings`. Peers send it.'), in: 'header' },
     ],
     body: json(named('CrStates', crStates)),
     hasEtag: true,

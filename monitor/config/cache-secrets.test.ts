@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { it } from 'node:test';
 import { withCaches } from '../../common/snapshot/cdn-file/testing/examples.ts';
 import { loadCdnFile } from '../../common/snapshot/feed/load-cdn-file.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import { CacheSecrets } from './cache-secrets.ts';
 
 it('a secret comes from its file, or else from the environment', async (t) => {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'secrets-'));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const text = withCaches(1).replace('//', '//${TM_SECRET_USER}:${TM_SECRET_A}@');
   const { monitoring } = await loadCdnFile(text, { date: 1, configuredCdn: '', monitorName: '' });
   const warnings: string[] = [];
@@ -33,8 +32,7 @@ it('a secret comes from its file, or else from the environment', async (t) => {
 });
 
 it('a secret in a header is one line, or else its last value stays', async (t) => {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'secrets-'));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const header = '    health.service.header.X: ${TM_SECRET_A} ${TM_SECRET_B} ${TM_SECRET_C}\n';
   const text = withCaches(1).replace('cachegroups:', `${header}cachegroups:`);
   const { monitoring } = await loadCdnFile(text, { date: 1, configuredCdn: '', monitorName: '' });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { trustContext } from '../../common/http/trust.ts';
 import { makeChain } from '../../common/testing/certificate-chain.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import type { FetchOutcome } from '../poll/fetch-outcome.ts';
 import { type Certificates, makeCertificates } from '../testing/certificates.ts';
 import { answered, connectTo, failed, fetchOver } from '../testing/fetching.ts';
@@ -18,8 +18,7 @@ const FQDN = 'edge-1.cdn.test';
 const failureOf = (outcome: FetchOutcome) => (outcome.kind === 'failure' ? outcome.failure : assert.fail());
 
 function folderOf(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'authorities-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   return folder;
 }
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { recordingLog } from '../../common/kube/testing/harness.ts';
 import { TrafficOpsFeed } from '../../common/snapshot/feed/feed.ts';
 import { type ClientPair, makeChain } from '../../common/testing/certificate-chain.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { systemClock } from '../../common/time.ts';
 import { TrafficOpsClient } from '../../common/traffic-ops/client.ts';
@@ -24,8 +24,7 @@ const world = buildWorld({ edges: 2, cachegroups: 1, cachePort: 80 });
 
 test('the login with a client certificate', async (t) => {
   const chain = makeChain(t, 'IP:127.0.0.1');
-  const folder = mkdtempSync(join(tmpdir(), 'certificate-login-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const write = (name: string, content: string | Buffer): string => {
     writeFileSync(join(folder, name), content);
     return join(folder, name);

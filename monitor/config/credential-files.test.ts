@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { recordingLog } from '../../common/kube/testing/harness.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { CredentialFiles } from './credential-files.ts';
 import { parseOpsSettings } from './ops-settings.ts';
@@ -11,8 +11,7 @@ import type { OpsSettings } from './settings.ts';
 
 /** Files that are checked every few ms, and the settings that result from them. */
 function follow(t: TestContext) {
-  const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const text = JSON.stringify({ username: 'tm', password: 'old', credentialsDir: folder });
   const log = recordingLog();
   const taken: OpsSettings[] = [parseOpsSettings(text, 'traffic_ops.cfg')];

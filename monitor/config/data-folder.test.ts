@@ -1,16 +1,16 @@
 // Own process: it replaces a function of node:fs, because root may write into any folder.
+
 import assert from 'node:assert/strict';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import fs from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { prepareDataFolder } from './data-folder.ts';
 
 describe('the data folder', () => {
-  const root = mkdtempSync(join(tmpdir(), 'data-'));
-  after(() => rmSync(root, { recursive: true }));
+  const root = testFolder({ after });
 
   it('is refused if it is a file, below a file, or a link to nothing', async () => {
     writeFileSync(join(root, 'file'), '');

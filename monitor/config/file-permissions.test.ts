@@ -1,11 +1,12 @@
 // Own process: it replaces a function of node:fs, because root can read every file.
+
 import assert from 'node:assert/strict';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import fs from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { WatchedFile } from '../../common/watched-file.ts';
 import { readLimitedText } from './text-file.ts';
@@ -17,8 +18,7 @@ it('a watched file behind a symbolic link is read again after each chmod', async
     return readFile(path);
   });
   syncBuiltinESMExports();
-  const folder = mkdtempSync(join(tmpdir(), 'watched-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   // The target is in another folder, so a change of it causes no event.
   const [file, link] = [join(folder, 'data/file'), join(folder, 'link')];
   mkdirSync(join(folder, 'data'));

@@ -1,19 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { SettingsError } from './read-keys.ts';
 import { readSettings, readStartSettings } from './read-settings.ts';
 
 const url = 'https://to.example.net';
 
 describe('reading both files', () => {
-  let dir = '';
-  before(async () => {
-    dir = await mkdtemp(join(tmpdir(), 'settings-'));
-  });
-  after(() => rm(dir, { recursive: true }));
+  const dir = testFolder({ after });
 
   const write = async (name: string, text: string): Promise<string> => {
     await writeFile(join(dir, name), text);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, renameSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext, test } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { decodeText } from '../../common/text-encoding.ts';
 import { WatchedFile } from '../../common/watched-file.ts';
@@ -45,8 +45,7 @@ async function follow(
   prepare: (folder: string) => void,
   checkIntervalMs?: number,
 ): Promise<Watched> {
-  const folder = mkdtempSync(join(tmpdir(), 'watched-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   prepare(folder);
   const contents: string[] = [];
   const problems: string[] = [];

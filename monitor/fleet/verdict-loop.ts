@@ -1,6 +1,6 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
-import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { CacheState } from '../health/cache-state.ts';
@@ -111,7 +111,7 @@ export class VerdictLoop implements Verdicts, PollReview {
     if (cachegroup === undefined) return undefined;
     const toOwnerMs = (): number =>
       Math.max(0, ...known.ownersOf(cachegroup).map((owner) => known.roster.roundTripTo(owner)));
-    return getOrCreate(this.#pathTimes, cachegroup, () => new PathTime(toOwnerMs));
+    return this.#pathTimes.getOrInsertComputed(cachegroup, () => new PathTime(toOwnerMs));
   }
 
   isDead(cache: CacheName): boolean {

@@ -1,5 +1,4 @@
 import type { CachegroupName, CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { StringInterner } from '../../common/strings.ts';
@@ -21,7 +20,7 @@ export function deliveryServicesByCache(
       untyped.add(xmlId);
       nodes ??= crConfig?.topologies.get(crConfig.services.get(xmlId)?.topology ?? '');
     }
-    for (const cachegroup of nodes ?? []) getOrCreate(byCachegroup, cachegroup, () => []).push(xmlId);
+    for (const cachegroup of nodes ?? []) byCachegroup.getOrInsertComputed(cachegroup, () => []).push(xmlId);
   }
   const assigned = new Map<CacheName, readonly DeliveryServiceId[]>();
   // Most caches have identical lists, which share one array to save memory.

@@ -9,7 +9,6 @@ describe('a violated threshold', () => {
 
   for (const [finding, summary] of [
     [FULL, PLAIN],
-    [`down from amer, emea: ${FULL}`, `${PLAIN}, seen by amer, emea`],
     ['availableBandwidthInMbps too low (-12.50 < 10.00)', 'free bandwidth too low (-12.5 Mbps < 10 Mbps)'],
     ['availableBandwidthInKbps too low (0.00 < 500.00)', 'free bandwidth too low (0 kbps < 500 kbps)'],
     ['kbps too high (999999.00 > 900000.00)', 'traffic too high (1 Gbps > 900 Mbps)'],

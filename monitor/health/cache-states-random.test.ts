@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { ServerStatus } from '../../common/snapshot/monitoring.ts';
 import type { PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import { isKnown } from './cache-state.ts';
@@ -92,7 +92,10 @@ class PolledCount {
   poll({ cache: name, family, outcome }: ReturnType<typeof goodPoll>, isBad: boolean): void {
     const good = this.#good.get(name);
     if (good === undefined) return;
-    const tried = getOrCreate(this.#tried, name, () => ({ families: new Set<string>(), hasFailed: false }));
+    const tried = this.#tried.getOrInsertComputed(name, () => ({
+      families: new Set<string>(),
+      hasFailed: false,
+    }));
     const monitored = this.#config?.monitoredCaches.find((one) => one.name === name);
     const other = family === 'ipv4' ? 'ipv6' : 'ipv4';
     const isOtherOpen =

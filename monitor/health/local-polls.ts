@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { getOrCreate } from '../../common/maps.ts';
 import type { Mutable } from '../../common/mutable.ts';
 import type { Threshold } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
@@ -88,7 +87,7 @@ const MAX_HEALTH_RATE_ERROR = 1 / 24;
 const averagings = new Map<number, Averaging>();
 
 const healthAveraging = (polls: number): Averaging =>
-  getOrCreate(averagings, polls, () => ({ polls, error: MAX_HEALTH_RATE_ERROR }));
+  averagings.getOrInsertComputed(polls, () => ({ polls, error: MAX_HEALTH_RATE_ERROR }));
 
 /** Published statistics follow the traffic closely, as in the Go monitor, at the cost of precision. */
 const STAT_AVERAGING: Averaging = { polls: 1, error: 1 / 3 };

@@ -5,9 +5,8 @@ import { decodeProfile } from '../../common/snapshot/decode-servers.ts';
 import { warningText } from '../../common/snapshot/warning.ts';
 import { monitoringConfig } from '../testing/configs.ts';
 import { ErrorWindow, responseCounts } from './error-window.ts';
-import { errorsText, holdText } from './hold.ts';
 import { isOverload } from './overload.ts';
-import { parseHold, parseStatusText } from './parse-status-text.ts';
+import { parseStatusText } from './parse-status-text.ts';
 import { NO_PROTECTION, protectionOf, protectionWarnings } from './protection.ts';
 
 function read(parameters: object, ofMonitors = {}) {
@@ -64,45 +63,20 @@ describe('the parameters of the protections', () => {
   });
 });
 
-describe('a status text', () => {
+describe("a Go monitor's status text", () => {
   const high = 'loadavg too high (30.00 > 25.00)';
-  const held = 'held until 03:12:45 UTC, third overload in 10 min';
   for (const [text, expected] of [
     [`REPORTED - ${high}`, true],
-    [`REPORTED - ${high}; eth0: maximum bandwidth exceeded; ${held}; overloaded on IPv4`, true],
-    ['REPORTED - available; eth0: maximum bandwidth exceeded; reported by tm-2', true],
-    [`REPORTED - ${held}; last known state, no answer from amer`, true],
-    [
-      `REPORTED - down from emea, unhealthy from amer (${high}): timeout; eth0: not found in polled data`,
-      true,
-    ],
-    ['REPORTED - overloaded when it last answered; down from emea: timeout', true],
-    ['REPORTED - free{dev="a", mount="/"} too low (1.00 < 2.00)', true],
+    [`REPORTED - ${high}; eth0: maximum bandwidth exceeded`, true],
     ['REPORTED - available; eth0:1: maximum bandwidth exceeded', true],
-    [`REPORTED - down from emea (site), unhealthy from amer (site) (${high}): timeout`, true],
     ['REPORTED - available', false],
     ['REPORTED - system.notAvailable == true; eth0: maximum bandwidth exceeded', false],
     [`REPORTED - ${high}; eth1: not found in polled data`, false],
     [`REPORTED - could not parse 'x'; ${high}`, false],
     ['ADMIN_DOWN - available; eth0: maximum bandwidth exceeded', false],
-    [
-      `REPORTED - ${errorsText({ share: 0.4, limitPercent: 10, typicalShare: 0 })}; held until 03:12:45 UTC, first ejection; ${high}`,
-      false,
-    ],
   ] as const)
     it(`is ${expected ? 'an' : 'no'} overload: ${text}`, () =>
       assert.equal(isOverload(parseStatusText(text)), expected));
-
-  it('passes a hold on, also across midnight and after many repeats', () => {
-    const nowMs = Date.UTC(2026, 0, 1, 23, 59);
-    for (const errors of [null, { share: 0.425, limitPercent: 2.5, typicalShare: 0.001 }]) {
-      for (const count of [2, 10, 11, 250]) {
-        const hold = { errors, count, firstMs: nowMs - 600_000, untilMs: nowMs + 300_000 };
-        const text = `REPORTED - ${errors ? errorsText(errors) : high}; ${holdText(hold, nowMs)}; overloaded on IPv4`;
-        assert.deepEqual(parseHold(text, nowMs), hold);
-      }
-    }
-  });
 });
 
 describe('the share of 5xx', () => {

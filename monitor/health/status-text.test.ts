@@ -4,7 +4,7 @@ import { groupName } from '../../common/ids.ts';
 import { type Cause, HEALTHY, NO_CAUSE, type PollCause } from './cause.ts';
 import { explain, receivedCause, sentFindings } from './explain.ts';
 import { findingsOf, reachedFrom } from './findings.ts';
-import { fetchErrorIn, parseStatusText } from './parse-status-text.ts';
+import { parseStatusText } from './parse-status-text.ts';
 import { statusText } from './status-text.ts';
 
 const tooHigh = (stat: string): PollCause => ({
@@ -25,7 +25,10 @@ const failed = (reason: string, upFrom: string | null = null): PollCause => ({
 
 const overLimit = [{ name: 'eth0', kind: 'max-bandwidth' }] as const;
 
-describe('a cause means the same here and at a peer that reads its text', () => {
+const atPeer = (cause: Cause): Cause =>
+  receivedCause(statusText({ cause }), JSON.parse(JSON.stringify(sentFindings(cause))));
+
+describe('a cause means the same here, at a peer, and in the text of a Go monitor', () => {
   const cases: readonly [cause: Cause, text: string, isOverload: boolean, upFrom?: string][] = [
     [NO_CAUSE, '', false],
     [HEALTHY, 'REPORTED - available', false],
@@ -62,18 +65,14 @@ describe('a cause means the same here and at a peer that reads its text', () => 
   ];
   for (const [cause, text, isOverload, upFrom = null] of cases) {
     it(`"${text}"`, () => {
-      for (const each of [cause, parseStatusText(text)]) {
+      const hasGoText = upFrom === null && !text.includes('reported by');
+      for (const each of [cause, atPeer(cause), ...(hasGoText ? [parseStatusText(text)] : [])]) {
         const facts = [statusText({ cause: each }), findingsOf(each).needs === 'rates', reachedFrom(each)];
         assert.deepEqual(facts, [text, isOverload, upFrom]);
-        assert.deepEqual(explain(each), explain(cause));
+        assert.equal(JSON.stringify(explain(each)), JSON.stringify(explain(cause)));
       }
     });
   }
-});
-
-it('an overload that only a second opinion found is read from its text', () => {
-  const text = 'REPORTED - down from emea, unhealthy from amer (kbps too high (12.50 > 10.00)): refused';
-  assert.equal(findingsOf(parseStatusText(text)).needs, 'rates');
 });
 
 it('a threshold on a Prometheus series needs more than one health poll', () => {
@@ -88,10 +87,10 @@ describe('names with punctuation', () => {
     return { kind: 'poll-failed', reason: 'gone', second, interfaces: [{ name, kind: 'missing' }] };
   };
 
-  it('are explained alike from the cause and from its text', () => {
+  it('are explained alike here and at a peer', () => {
     const cause = seenFrom('london (site)', 'eth0:1');
     const problem = 'maximum bandwidth exceeded: interface eth0:1';
-    for (const each of [cause, parseStatusText(statusText({ cause }))])
+    for (const each of [cause, atPeer(cause)])
       assert.deepEqual(explain(each), {
         summary: `${problem}, seen by london (site); gone, seen by paris (site)`,
         isProblem: true,
@@ -102,14 +101,9 @@ describe('names with punctuation', () => {
       });
   });
 
-  it('do not hide the error of a failed poll', () => {
-    const error = 'id a url b fetch error: refused';
-    assert.equal(fetchErrorIn(`REPORTED - down from emea, london (site): ${error}`), error);
-  });
-
   it('reach another monitor even if the text is ambiguous', () => {
     const cause = seenFrom('a: (b), c', 'd; e');
-    const received = receivedCause(statusText({ cause }), JSON.parse(JSON.stringify(sentFindings(cause))));
+    const received = atPeer(cause);
     assert.deepEqual(explain(received).sightings?.[1], {
       by: 'a: (b), c',
       problem: 'maximum bandwidth exceeded: interface d; e',

@@ -1,4 +1,4 @@
-import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { Work } from '../../common/work.ts';
 import type { Availability, CachePoint, HourSeconds } from '../api/cache-routes.ts';
 import {
@@ -177,7 +177,7 @@ export class CacheHours {
   *inherit(hours: readonly Hour[], nowMs: number, justFailed: ReadonlySet<string> | null): Work {
     const seconds = new Map<Hour, number>();
     const secondsOf = (hour: Hour): number =>
-      getOrCreate(seconds, hour, () => sum(hour.upSeconds) + sum(hour.downSeconds));
+      seconds.getOrInsertComputed(hour, () => sum(hour.upSeconds) + sum(hour.downSeconds));
     for (const hour of [...hours, ...this.#past]) yield void secondsOf(hour);
     this.#hourMs ??= hourOf(nowMs);
     this.#catchUp(nowMs);
@@ -214,7 +214,7 @@ export class CacheHours {
     const totals = new Map<string, { outages: number; downMs: number }>();
     const add = (name: string, outages: number, downMs: number): void => {
       if (outages + downMs === 0) return;
-      const total = getOrCreate(totals, name, () => ({ outages: 0, downMs: 0 }));
+      const total = totals.getOrInsertComputed(name, () => ({ outages: 0, downMs: 0 }));
       total.outages += outages;
       total.downMs += downMs;
     };
@@ -300,7 +300,7 @@ export class CacheHours {
   }
 
   #tallyOf(name: string): Tally {
-    return getOrCreate(this.#tallies, name, () => new Tally());
+    return this.#tallies.getOrInsertComputed(name, () => new Tally());
   }
 
   #current(timeMs: number, nowMs: number): Hour {

@@ -1,6 +1,5 @@
 /** The periods in which cachegroups were nearly full, or had unconfirmed caches. */
 
-import { getOrCreate } from '../../common/maps.ts';
 import type { FullPeriod } from '../api/moment-route.ts';
 import type { Period } from './watched-time.ts';
 
@@ -88,7 +87,7 @@ export class CachegroupPeriods {
   }
 
   #add(period: CachegroupPeriod): void {
-    const list = getOrCreate(this.#byCachegroup, period.cachegroup, (): CachegroupPeriod[] => []);
+    const list = this.#byCachegroup.getOrInsertComputed(period.cachegroup, (): CachegroupPeriod[] => []);
     const start = list.findLastIndex(({ toMs }) => toMs + this.#maxPauseMs < period.fromMs) + 1;
     const end = list.findLastIndex(({ fromMs }) => fromMs - this.#maxPauseMs <= period.toMs) + 1;
     const near = list.slice(start, end);

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deliveryServiceId } from '../../common/ids.ts';
+import { HEALTHY } from '../health/cause.ts';
+import { described } from '../health/findings.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
 import { failed } from '../peers/testing/answers.ts';
 import { cacheServer, recordError, recordGood, recordPathLost } from '../testing/configs.ts';
@@ -59,13 +61,14 @@ describe('the changes of a cache', () => {
   it('show no recovery when the last group loses a cache too', () => {
     const { states, ofCache } = monitor();
     states.setPolledElsewhere(new Set([EDGE]));
-    const texts = [
-      'down from emea, up from amer: gone',
-      'available; last known state, the cache does not answer amer',
-      'available',
+    const causes = [
+      described('REPORTED - down from emea, up from amer: gone', { upFrom: 'amer' }),
+      described('REPORTED - available; last known state, the cache does not answer amer', {
+        isLastState: true,
+      }),
+      HEALTHY,
     ];
-    for (const [receivedMs, text] of texts.entries()) {
-      const cause = parseStatusText(`REPORTED - ${text}`);
+    for (const [receivedMs, cause] of causes.entries()) {
       const verdict = { isAvailable: true, ipv4Available: true, ipv6Available: false, cause };
       states.receive(EDGE, { verdict, lastPollMs: 1, from: 'apac', receivedMs });
     }

@@ -1,4 +1,4 @@
-import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { Work } from '../../common/work.ts';
 import type { Change, ChangeKind } from '../api/web-ui-routes.ts';
 import type { Explanation } from '../health/explanation.ts';
@@ -175,7 +175,8 @@ export class ChangeLog {
     this.#forgetOmitted();
     const byCache = new Map([...this.#byCache.keys()].map((name): [string, Change[]] => [name, []]));
     for (const change of [...cacheChanges, ...changes])
-      if (change.subject === 'cache') yield void getOrCreate(byCache, change.name, () => []).push(change);
+      if (change.subject === 'cache')
+        yield void byCache.getOrInsertComputed(change.name, () => []).push(change);
     for (const [name, other] of byCache)
       yield void this.#byCache.set(name, latest(mergeChanges(this.ofCache(name), other, watched)));
     this.#revision++;
@@ -216,7 +217,7 @@ export class ChangeLog {
   }
 
   #incidentOf({ subject, kind, name, timeMs }: NewChange, cause: string): string {
-    const opens = getOrCreate(this.#open, `${subject} ${isDispute(kind)}`, () => new Map());
+    const opens = this.#open.getOrInsertComputed(`${subject} ${isDispute(kind)}`, () => new Map());
     let open = opens.get(kind);
     if (
       open === undefined ||

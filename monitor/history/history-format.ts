@@ -5,7 +5,6 @@
  */
 
 import { isJsonObject, tryParseJson } from '../../common/json/fields.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { fits, read, readCopy } from '../api/reader.ts';
 import { anything, list } from '../api/shapes.ts';
 import { cause, cdnPointFields, type Explanation } from '../api/shared-schemas.ts';
@@ -226,7 +225,7 @@ export class HistoryReader {
   }
 
   #cause(value: Explanation): Explanation {
-    return getOrCreate(this.#causes, JSON.stringify(value), () => readCopy(cause, value));
+    return this.#causes.getOrInsertComputed(JSON.stringify(value), () => readCopy(cause, value));
   }
 
   #hour(fields: NonNullable<HistoryLine['hour']>): Hour {
@@ -267,6 +266,6 @@ export class HistoryReader {
 
   #text(value: string): string {
     const short = value.slice(0, 2 * MAX_REASON_LENGTH);
-    return getOrCreate(this.#texts, short, () => short);
+    return this.#texts.getOrInsertComputed(short, () => short);
   }
 }

@@ -1,4 +1,3 @@
-import { getOrCreate } from '../../common/maps.ts';
 import type { Change, Incident } from '../api/web-ui-routes.ts';
 import type { Explanation } from '../health/explanation.ts';
 import { withCause } from './change.ts';
@@ -21,10 +20,10 @@ export function sharedCauses(changes: readonly Change[]): NonNullable<Incident['
   // Thousands of changes have the same reason, so each reason is explained once.
   const byReason = new Map<string, Group>();
   for (const change of changes) {
-    const group = getOrCreate(byReason, `${change.reason}\n${change.cause?.summary}`, () => {
+    const group = byReason.getOrInsertComputed(`${change.reason}\n${change.cause?.summary}`, () => {
       const cause = withCause(change).cause ?? { summary: change.reason };
       const general = { ...cause, summary: cause.summary.replace(DETAILS, '') };
-      const found = getOrCreate(groups, keyOf(general), (): Group => ({ count: 0, names: [], cause }));
+      const found = groups.getOrInsertComputed(keyOf(general), (): Group => ({ count: 0, names: [], cause }));
       if (found.cause.summary !== cause.summary) found.cause = general;
       return found;
     });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { constants, existsSync } from 'node:fs';
-import { mkdtemp, open, readdir, readFile, readlink, rename, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { open, readdir, readFile, readlink, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, afterEach, before, describe, test } from 'node:test';
+import { after, afterEach, describe, test } from 'node:test';
 import { promisify } from 'node:util';
+import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { LogLocation } from '../config/key-kinds.ts';
 import { createLogs, type LogLocations, type LogsOptions, type MonitorLogs } from './logs.ts';
@@ -15,11 +15,7 @@ const ALL_OFF: LogLocations = { access: OFF, debug: OFF, error: OFF, event: OFF,
 const TIME_MS = 1_778_126_706_790;
 const AT = '2026-05-07T04:05:06.790Z';
 
-let dir = '';
-before(async () => {
-  dir = await mkdtemp(join(tmpdir(), 'logs-'));
-});
-after(() => rm(dir, { recursive: true }));
+const dir = testFolder({ after });
 
 const unclosed = new Set<MonitorLogs>();
 afterEach(async () => {

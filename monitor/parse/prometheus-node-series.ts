@@ -1,4 +1,3 @@
-import { getOrCreate } from '../../common/maps.ts';
 import { MAX_INTERFACES } from './limits.ts';
 import type { Series } from './prometheus-series.ts';
 import type { InterfaceCounters } from './sample.ts';
@@ -32,7 +31,7 @@ export class NodeSeries {
     if (index < 0) return;
     const device = labels.find(({ name }) => name === 'device')?.value ?? '';
     if (device === '') return;
-    getOrCreate(this.#devices, device, () => [])[index] ??= value;
+    this.#devices.getOrInsertComputed(device, () => [])[index] ??= value;
     if (this.#devices.size > MAX_INTERFACES) throw new TooLarge(`more than ${MAX_INTERFACES} interfaces`);
   }
 

@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isOverload } from '../health/overload.ts';
-import { parseStatusText } from '../health/parse-status-text.ts';
-import { UNMEASURED } from '../health/status-text.ts';
 import { networkInterface } from '../health/testing/builders.ts';
 import { firstOf, ProtectedCdn } from './testing/protected-cdn.ts';
 
@@ -54,9 +51,3 @@ for (const protocol of ['optimistic', 'pessimistic'] as const) {
     });
   });
 }
-
-it('a cache is unmeasured neither by a quote from its response, nor while another group measures it', () => {
-  const starts = ['down from a, b: ', 'invalid line: ', 'down from a, up from b: '];
-  const results = starts.map((text) => isOverload(parseStatusText(`REPORTED - ${text}${UNMEASURED}x`)));
-  assert.deepEqual(results, [true, false, false]);
-});

@@ -1,7 +1,6 @@
 /** Finds the caches that serve far more 5xx than their cachegroup, and ejects them if their profile says so. */
 
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { isKnown, isPolledLocally } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { findingsOf } from '../health/findings.ts';
@@ -225,7 +224,7 @@ function reportedByCachegroup(
   const cachegroups = new Map<CachegroupName, CombinedCache[]>();
   for (const cache of caches) {
     const { status, server } = cache.monitored;
-    if (status === 'REPORTED') getOrCreate(cachegroups, server.cachegroup, () => []).push(cache);
+    if (status === 'REPORTED') cachegroups.getOrInsertComputed(server.cachegroup, () => []).push(cache);
   }
   return cachegroups;
 }

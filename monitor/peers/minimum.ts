@@ -1,7 +1,6 @@
 /** The rule of `health.min.available.percent`. */
 
 import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import type { Stay } from '../api/shared-schemas.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import { explain } from '../health/explain.ts';
@@ -63,7 +62,7 @@ export class Pool<Cache extends Member = Member> {
 
   /** Adds a minimum, with its state from the same pool in the previous snapshot. */
   require(percent: number, before: Pool<Cache> | undefined): void {
-    getOrCreate(this.minimums, percent, () => before?.minimums.get(percent) ?? new MinimumState());
+    this.minimums.getOrInsertComputed(percent, () => before?.minimums.get(percent) ?? new MinimumState());
   }
 
   /** Returns true if a minimum has come into force or ended. */
@@ -132,7 +131,7 @@ export class Minimums<Cache extends Member> {
       const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};
       const { cachegroup } = monitored.server;
       if (minPercent > 0) {
-        const pool = getOrCreate(this.#cachegroups, cachegroup, () => new Pool<Cache>('cachegroup'));
+        const pool = this.#cachegroups.getOrInsertComputed(cachegroup, () => new Pool<Cache>('cachegroup'));
         pool.require(minPercent, before === null ? undefined : before.#cachegroups.get(cachegroup));
       }
       if (cdnMinPercent > 0) this.#cdn.require(cdnMinPercent, before === null ? undefined : before.#cdn);

@@ -1,7 +1,6 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { isJsonObject, keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { finish } from '../../common/work.ts';
 import { findings } from '../api/observations-route.ts';
 import { fits } from '../api/reader.ts';
@@ -53,7 +52,7 @@ export function readPeerAnswer(body: Buffer): PeerAnswer {
   const caches = new Map<CacheName, PeerVerdict>();
   const causes = new Map<string, Cause>();
   // Most caches have one of a few texts, and share its cause.
-  const causeOf = (text: string): Cause => getOrCreate(causes, text, () => parseStatusText(text));
+  const causeOf = (text: string): Cause => causes.getOrInsertComputed(text, () => parseStatusText(text));
   const cacheEntries = document.dictionary('caches');
   for (const name of keysOf(cacheEntries)) {
     const opinion = readEntry('caches', name, cacheEntries[name], (entry) => readOpinion(entry, causeOf));

@@ -1,5 +1,4 @@
 import type { CacheName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { counted } from '../../common/message-text.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
@@ -175,7 +174,7 @@ const MAX_REASONS = 20;
 function unpollableWarnings(unpollable: ReadonlyMap<CacheName, string>): readonly string[] {
   const byReason = new Map<string, CacheName[]>();
   for (const [cache, reason] of unpollable) {
-    getOrCreate(byReason, reason, () => []).push(cache);
+    byReason.getOrInsertComputed(reason, () => []).push(cache);
   }
   const groups = [...byReason];
   const warnings = groups.slice(0, MAX_REASONS).map(([reason, [first, ...others]]) => {

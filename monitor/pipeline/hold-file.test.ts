@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import { ProtectedCdn } from '../peers/testing/protected-cdn.ts';
 import { HoldFile } from './hold-file.ts';
 import { ProtectionLoop } from './protection-loop.ts';
 
 function setUp(t: TestContext, name = 'tmconfig.backup') {
-  const folder = mkdtempSync(join(tmpdir(), 'holds-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   const warnings: string[] = [];
   const open = () => new HoldFile(() => join(folder, name), { warning: (text) => void warnings.push(text) });
   return { folder, warnings, open };

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { DISK_TIMEOUT_MS, WRITE_RETRY_MS } from '../../common/files.ts';
+import { testFolder } from '../../common/testing/folders.ts';
 import { SideFile } from './side-file.ts';
 
 it('a side file gets its latest items once it can be written, after one warning', {
   timeout: 120_000,
 }, async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  const root = mkdtempSync(join(tmpdir(), 'side-file-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = testFolder(t);
   const backup = join(root, 'later', 'backup');
   const warnings: string[] = [];
   const file = new SideFile({

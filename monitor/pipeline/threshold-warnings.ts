@@ -1,5 +1,4 @@
 import type { CacheName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { counted } from '../../common/message-text.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { checkedStat, isBandwidthStat, whyUnchecked } from '../health/thresholds.ts';
@@ -35,13 +34,13 @@ export class ThresholdWarnings {
         const finding = `profile "${server.profile}": health.threshold.${stat} is not checked: ${reason}`;
         const logged = this.#logged.get(finding);
         if (logged?.has(name)) logged.set(name, nowMs);
-        else getOrCreate(this.#pending, finding, () => new Set<CacheName>()).add(name);
+        else this.#pending.getOrInsertComputed(finding, () => new Set<CacheName>()).add(name);
       }
     }
     for (const [finding, [...names]] of this.#pending) {
       if (!names.some((name) => before.get(finding)?.has(name))) continue;
       this.#warn(`${finding}; this applies to ${counted(names)}`);
-      for (const name of names) getOrCreate(this.#logged, finding, () => new Map()).set(name, nowMs);
+      for (const name of names) this.#logged.getOrInsertComputed(finding, () => new Map()).set(name, nowMs);
     }
     this.#forgetBefore(nowMs - FORGET_MS);
   }

@@ -1,6 +1,5 @@
 /** Finds caches whose polls are answered by one server, so that a dead one stays available. */
 import type { CacheName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { counted } from '../../common/message-text.ts';
 import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
 import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
@@ -28,11 +27,13 @@ export function sharedUrlWarnings(
     const profile = server && profiles.get(server.profile);
     if (profile === undefined) continue;
     for (const request of probes.flatMap((probe) => requestsOf(probe, profile, fqdn))) {
-      const first = getOrCreate(firstCaches, `${request.parameter} ${request.destination}`, () => cache);
+      const first = firstCaches.getOrInsertComputed(
+        `${request.parameter} ${request.destination}`,
+        () => cache,
+      );
       if (first === cache) continue;
       const key = request.hasPlaceholder ? request.parameter : `${request.parameter} ${profile.name}`;
-      const { names } = getOrCreate(
-        findings,
+      const { names } = findings.getOrInsertComputed(
         key,
         (): Finding => ({ ...request, profile, names: new Set() }),
       );

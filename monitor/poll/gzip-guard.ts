@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 
@@ -44,7 +44,7 @@ export class GzipGuard {
   record({ target, probe, outcome, monotonicMs }: FinishedPoll, isReadable: boolean): void {
     if (probe.kind !== 'http' || !mayCrashOnGzip(target, probe.url)) return;
     const { cache } = target;
-    const payloads = getOrCreate(this.#payloads, pathOf(probe.url), () => new Map());
+    const payloads = this.#payloads.getOrInsertComputed(pathOf(probe.url), () => new Map());
     const last = payloads.get(cache);
     if (last === 'large') return;
     if (outcome.kind === 'answer' && outcome.body.length > MAX_GZIP_BYTES) payloads.set(cache, 'large');

@@ -1,5 +1,5 @@
 import type { CachegroupName } from '../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import { keepOnly } from '../../common/maps.ts';
 import { FAILURE_CLASSES, type FailureClass } from './fetch-failure.ts';
 import { Histogram } from './histogram.ts';
 
@@ -72,7 +72,7 @@ export class PollCounters implements TickObserver {
   }
 
   #countersOf(cachegroup: CachegroupName): CachegroupCounters {
-    return getOrCreate(this.#byCachegroup, cachegroup, () => ({
+    return this.#byCachegroup.getOrInsertComputed(cachegroup, () => ({
       durations: new Histogram(DURATION_BOUNDS),
       failures: new Map(),
     }));

@@ -2,7 +2,6 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import { bareName } from '../../common/final-dot.ts';
 import { cacheName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import type { CacheServer } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
@@ -25,8 +24,7 @@ export function cacheHealthRoute(source: Source): Route {
   const find = (typed: string): readonly CacheState[] => {
     const named = states.get(cacheName(typed));
     if (named !== undefined) return [named];
-    const index = indexes.get(states.configured) ?? indexOf(source);
-    indexes.set(states.configured, index);
+    const index = indexes.getOrInsertComputed(states.configured, () => indexOf(source));
     return (index.get(keyOf(typed)) ?? []).filter((state) => isPublished(source, state, typed));
   };
   return {
@@ -103,7 +101,7 @@ function indexOf({ states, snapshots }: Source): Index {
     const from = snapshots.moves.movingFrom(name);
     const oldAddresses = from === undefined ? [] : keysOf(from).filter(familyOf);
     for (const key of new Set([...keysOf(server), ...oldAddresses]))
-      getOrCreate(index, key, () => []).push(state);
+      index.getOrInsertComputed(key, () => []).push(state);
   }
   return index;
 }

@@ -207,7 +207,7 @@ describe('findings in CrStates', () => {
     )
       .write()
       .toString();
-  const causeIn = (body: string) => readPeerAnswer(Buffer.from(body), T).caches.get(cacheName('edge'))?.cause;
+  const causeIn = (body: string) => readPeerAnswer(Buffer.from(body)).caches.get(cacheName('edge'))?.cause;
 
   it('give a peer the overload and the hold without the text', () => {
     const cause = causeIn(write(held, true).replace(/"status":"[^"]*"/, '"status":"other words"'));
@@ -236,10 +236,13 @@ describe('findings in CrStates', () => {
     });
 
   it('are replaced by the text if they are missing or invalid', () => {
-    for (const body of [write(held, false), write(held, true).replace('"count":2', '"count":"2"')]) {
-      const found = findingsOf(causeIn(body));
-      assert.deepEqual([found.overload, found.hold?.count, found.hold?.untilMs], ['limit', 2, hold.untilMs]);
-      assert.deepEqual(explain(causeIn(body)), explain(held));
+    const full: Cause = { kind: 'passed', interfaces: [{ name: 'eth0:1', kind: 'max-bandwidth' }] };
+    for (const body of [
+      write(full, false),
+      write(full, true).replace('"overload":"limit"', '"overload":1'),
+    ]) {
+      assert.deepEqual(findingsOf(causeIn(body)), { overload: 'limit', needs: 'rates' });
+      assert.deepEqual(explain(causeIn(body)), explain(full));
     }
   });
 

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, groupName } from '../../common/ids.ts';
 import { FLAGS } from '../api/observations-route.ts';
 import { readReportRequest } from '../fleet/reports/report-format.ts';
-import { parseStatusText } from '../health/parse-status-text.ts';
+import { receivedCause, sentFindings } from '../health/explain.ts';
 import { statusText } from '../health/status-text.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../testing/configs.ts';
 import { verdictsOf } from '../testing/group-verdicts.ts';
@@ -60,10 +60,10 @@ describe('the group that reaches a cache while its own monitors cannot', () => {
     assert.equal(upFrom(states), null);
   });
 
-  it('is known to other monitors from the reason that they receive', () => {
+  it('is known to other monitors from the findings that they receive', () => {
     const verdict = verdictWithLostPath();
     assert.equal(statusText(verdict), 'REPORTED - down from apac, up from emea: connection refused');
-    for (const cause of [verdict.cause, parseStatusText(statusText(verdict))]) {
+    for (const cause of [verdict.cause, receivedCause(statusText(verdict), sentFindings(verdict.cause))]) {
       const states = statesWith();
       states.setPolledElsewhere(new Set([edge]));
       states.receive(edge, {

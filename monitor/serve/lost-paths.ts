@@ -17,9 +17,7 @@ export function findLostPaths(caches: readonly CacheState[]): readonly LostPath[
     if (upFrom === null) return;
     const { cachegroup } = monitored.server;
     const key = JSON.stringify([cachegroup, upFrom]);
-    const path = paths.get(key) ?? { cachegroup, upFrom, caches: 0 };
-    paths.set(key, path);
-    path.caches++;
+    paths.getOrInsert(key, { cachegroup, upFrom, caches: 0 }).caches++;
   });
   return [...paths.values()];
 }

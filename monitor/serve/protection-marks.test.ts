@@ -3,7 +3,9 @@ import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import type { Usage } from '../api/web-ui-routes.ts';
 import { ownValues } from '../fleet/values/cache-values.ts';
-import { type ErrorShares, errorsText, holdText } from '../health/hold.ts';
+import type { Cause } from '../health/cause.ts';
+import type { ErrorShares } from '../health/hold.ts';
+import { heldCause } from '../health/overload.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
 import { CdnHistory } from '../history/cdn-history.ts';
 import type { Suspect } from '../peers/error-outliers.ts';
@@ -20,13 +22,13 @@ import { countCaches } from './web-ui/overview.ts';
 const FULL = 'loadavg too high (30.00 > 25.00)';
 const KEPT = `REPORTED - kept available: only 2 of 4 caches pass their thresholds; ${FULL}`;
 const UNTIL_MS = NOW_MS + 30_000;
-const held = (errors: ErrorShares | null): string =>
-  holdText({ errors, count: 3, firstMs: NOW_MS - 600_000, untilMs: UNTIL_MS }, NOW_MS);
+const held = (errors: ErrorShares | null): Cause =>
+  heldCause({ errors, count: 3, firstMs: NOW_MS - 600_000, untilMs: UNTIL_MS }, null, NOW_MS);
 const ERRORS = { share: 0.425, limitPercent: 10, typicalShare: 0.001 };
-const EJECTED = `${errorsText(ERRORS)}; ${held(ERRORS)}`;
+const EJECTED = held(ERRORS);
 
 /** A cachegroup with a minimum of 75 %. Another monitor reports its caches `e0`, `e1`, … with these reasons. */
-function cachegroup(reasons: readonly string[], parameters: Readonly<Record<string, number>> = {}) {
+function cachegroup(reasons: readonly (string | Cause)[], parameters: Readonly<Record<string, number>> = {}) {
   const names = reasons.map((_, index) => cacheName(`e${index}`));
   const protection = {
     'health.min.available.percent': 'health.min.available.percent' in parameters ? 0 : 75,
@@ -34,9 +36,9 @@ function cachegroup(reasons: readonly string[], parameters: Readonly<Record<stri
   const caches = names.map((name) => cacheServer(name));
   const states = statesOf({ caches, profiles: [profile({ protection })], parameters });
   states.setPolledElsewhere(new Set(names));
-  const report = (index: number, reason: string): void => {
+  const report = (index: number, reason: string | Cause): void => {
     const isAvailable = reason === 'available';
-    const cause = parseStatusText(`REPORTED - ${reason}`, NOW_MS);
+    const cause = typeof reason === 'string' ? parseStatusText(`REPORTED - ${reason}`) : reason;
     const verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause };
     const received = { verdict, lastPollMs: NOW_MS, from: 'apac', receivedMs: NOW_MS };
     states.receive(cacheName(`e${index}`), { ...received, errorShare: isAvailable ? 1 / 300 : undefined });
@@ -169,7 +171,7 @@ describe('held caches and outliers', () => {
     assert.deepEqual(detail(source, 'e0').hold, { reason: 'overload', untilMs: UNTIL_MS, count: 3 }));
 
   it('are all counted, but only 20 are named', () => {
-    const all = series(cachegroup(Array<string>(30).fill(EJECTED)).source);
+    const all = series(cachegroup(Array<Cause>(30).fill(EJECTED)).source);
     assert.ok(all.includes('tm_cachegroup_error_outliers cg-1 30'));
     assert.equal(all.filter((line) => line.startsWith('tm_outlier_cache_error_ratio')).length, 20);
   });

@@ -82,7 +82,6 @@ it('a cache without a monitored interface counts with its fastest one', () => {
   assert.equal([...metricValues(readState()).tm_cachegroup_bandwidth_capacity_kbps][0]?.value, 10_000_000);
   for (const [statPolling, added] of [
     [false, ''],
-    [true, ''],
     [true, ',0'],
   ] as const) {
     const traffic = new CacheTraffic();

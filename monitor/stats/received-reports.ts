@@ -1,5 +1,4 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { sameNames } from './history/stat-layout.ts';
 import type { Contribution } from './reporting-cache.ts';
 
@@ -51,7 +50,7 @@ export class ReceivedReports {
    * the received counters stay, because there are no others.
    */
   recordOwnPoll(cache: CacheName, isGood: boolean, polledMs: number): boolean {
-    const own = getOrCreate(this.#own, cache, () => ({ good: 0, isKnown: false, polledMs: 0 }));
+    const own = this.#own.getOrInsertComputed(cache, () => ({ good: 0, isKnown: false, polledMs: 0 }));
     if (isGood) own.good++;
     own.isKnown ||= !isGood || own.good >= 2;
     own.polledMs = polledMs;

@@ -1,5 +1,4 @@
 import type { CachegroupName, DeliveryServiceId } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import type { CacheType, MonitoringConfig } from '../../common/snapshot/monitoring.ts';
 import { twoDecimals } from '../health/go-numbers.ts';
 import type { DeliveryServiceHosts, DeliveryServiceType } from './delivery-service-lookup.ts';
@@ -99,7 +98,7 @@ class ServiceParts<Name extends string> {
    * Changes and returns the part for `name`. Creates it if it is missing, and removes it if it ends up empty.
    */
   change(name: Name, change: (part: ServicePart) => void): ServicePart {
-    const part = getOrCreate(this.#parts, name, () => new ServicePart());
+    const part = this.#parts.getOrInsertComputed(name, () => new ServicePart());
     change(part);
     if (part.isEmpty) this.#parts.delete(name);
     return part;

@@ -95,8 +95,7 @@ export class TrafficReader {
       if (slot % 4 === 0) yield;
       const match = byXmlId ? lookup.byXmlId(name) : lookup.byHost(name);
       if (match === null) continue;
-      const index = indexes.get(match.xmlId) ?? indexes.size;
-      indexes.set(match.xmlId, index);
+      const index = indexes.getOrInsert(match.xmlId, indexes.size);
       slots.push(slot);
       offsets.push(index * COUNTS_PER_SERVICE + match.counter * 2);
     }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { explainText } from '../health/parse-status-text.ts';
+import { seenBy } from '../health/explanation.ts';
 import { listVerdicts } from './page/cache-verdicts.ts';
 import type { CacheDetail, MonitorGroups, PeerStates } from './page/types.ts';
 
@@ -17,7 +17,16 @@ const own = {
 } as const;
 
 const cache = (changes: Partial<CacheDetail> = {}): CacheDetail =>
-  ({ name: 'edge-1', cachegroup: 'paris', keptBy: null, isAvailable: true, own, ...changes }) as CacheDetail;
+  ({
+    name: 'edge-1',
+    cachegroup: 'paris',
+    keptBy: null,
+    isAvailable: true,
+    own,
+    pollerVerdicts: [],
+    peers: [],
+    ...changes,
+  }) as CacheDetail;
 
 const up = { value: true, ipv4Available: true, ipv6Available: false };
 const groups = {
@@ -52,24 +61,18 @@ describe('the verdicts on a cache', () => {
     );
   });
 
-  it('have every group and monitor that the status text names', () => {
-    const named = (reason: string) =>
+  it('have every group and monitor that the cause names', () => {
+    const named = (failing: readonly string[], by?: string) =>
       lines(
-        cache({ own: { ...own, reason, cause: explainText(reason) } }),
+        cache({
+          own: { ...own, cause: seenBy(failing, 'gone', by === undefined ? by : { by, problem: null }) },
+        }),
         {},
         { amer: { 'edge-1': [up] }, emea: {} },
       ).slice(2);
-    assert.deepEqual(named('REPORTED - down from amer, emea: gone'), [
-      'group amer: false gone',
-      'group emea: false gone',
-    ]);
-    assert.deepEqual(named('REPORTED - down from amer, up from emea: gone'), [
-      'group amer: false gone',
-      'group emea: true reaches it',
-    ]);
-    assert.ok(
-      named('REPORTED - down from amer-0, up from amer-1: gone').includes('monitor amer-0: false gone'),
-    );
+    assert.deepEqual(named(['amer', 'emea']), ['group amer: false gone', 'group emea: false gone']);
+    assert.deepEqual(named(['amer'], 'emea'), ['group amer: false gone', 'group emea: true reaches it']);
+    assert.ok(named(['amer-0'], 'amer-1').includes('monitor amer-0: false gone'));
   });
 
   it('leave out the last verdict of a lost peer', () => {

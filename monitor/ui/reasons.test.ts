@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { groupName } from '../../common/ids.ts';
+import type { Cause, SecondOpinion } from '../health/cause.ts';
+import { HEALTHY } from '../health/cause.ts';
+import { explain } from '../health/explain.ts';
+import { lastKnown, seenBy } from '../health/explanation.ts';
 import { explainText } from '../health/parse-status-text.ts';
 import { UNMEASURED } from '../health/status-text.ts';
 import { withCause } from '../history/change.ts';
@@ -17,10 +22,10 @@ const LOAD = 'loadavg too high (30.50 > 25.00)';
 
 const causeFirst = (status: string) => causeText(explainText(status));
 
-/** Adds the causes that a monitor serves with these texts. */
+/** Adds the causes that a monitor serves with these texts, unless the cache has one. */
 const served = (cache: Cache): Cache => ({
   ...cache,
-  cause: explainText(cache.reason),
+  cause: cache.cause ?? explainText(cache.reason),
   peerCause: cache.peerReason === null ? null : explainText(cache.peerReason),
 });
 
@@ -33,30 +38,7 @@ describe('a status text is reworded with the cause first', () => {
       `${FETCH}context deadline exceeded (Client.Timeout exceeded while awaiting headers)`,
       'timeout waiting for a response',
     ],
-    [`down from apac, amer, emea: ${REFUSED}`, 'connection refused, seen by apac, amer, emea'],
-    [`down from emea, up from amer: ${REFUSED}`, 'connection refused, seen by emea; amer reaches it'],
-    [
-      `down from emea, unhealthy from amer (${LOAD}): ${REFUSED}`,
-      `${LOAD}, seen by amer; connection refused, seen by emea`,
-    ],
-    [
-      `down from emea, unhealthy from amer (${LOAD}; overloaded on IPv4): ${REFUSED}`,
-      `${LOAD}; overloaded on IPv4, seen by amer; connection refused, seen by emea`,
-    ],
-    [
-      `overloaded when it last answered; down from emea: ${REFUSED}`,
-      'connection refused, seen by emea; overloaded when it last answered',
-    ],
-    [
-      'available; last known state, the cache does not answer amer',
-      'the cache does not answer, seen by amer; last known state: available',
-    ],
-    [
-      `down from emea: ${UNMEASURED}${REFUSED}; serving on IPv4`,
-      'no usable payload: connection refused; the service URL passes, seen by emea; serving on IPv4',
-    ],
     [SERVICE_REFUSED, 'connection refused at health.service.url'],
-    [`down from emea: ${SERVICE_REFUSED}`, 'connection refused at health.service.url, seen by emea'],
     ['health.service.url: bad HTTP status: 503', 'bad HTTP status: 503 at health.service.url'],
     [`${FETCH}dial tcp: socket: too many open files`, 'too many open files'],
     [
@@ -65,9 +47,6 @@ describe('a status text is reworded with the cause first', () => {
     ],
     ['available; bond0: maximum bandwidth exceeded', 'maximum bandwidth exceeded: interface bond0'],
     ['available; bond0: not found in polled data', 'not found in polled data: interface bond0'],
-    [`${REFUSED}; reported by tm-02`, 'connection refused; reported by tm-02'],
-    [`kept available: only 4 of 8 pass; ${LOAD}`, `${LOAD}; kept available: only 4 of 8 pass`],
-    [`no longer kept available; ${LOAD}`, `${LOAD}; no longer kept available`],
   ];
   for (const [wire, shown] of rows) it(shown, () => assert.equal(causeFirst(`REPORTED - ${wire}`), shown));
 
@@ -80,6 +59,50 @@ describe('a status text is reworded with the cause first', () => {
     for (const text of ['', 'bond0: not found - really', 'down for tm-02; available for this monitor'])
       assert.equal(causeFirst(text), text);
   });
+});
+
+describe('a cause names who saw it', () => {
+  const load: Cause = {
+    kind: 'threshold',
+    violation: { stat: 'loadavg', comparator: '<', value: 25, actual: 30.5 },
+    interfaces: [],
+  };
+  const failed = (reason: string, second: Partial<SecondOpinion> = {}): Cause => ({
+    ...{ kind: 'poll-failed', reason, interfaces: [] },
+    second: { failing: ['emea'], upFrom: null, ...second },
+  });
+  const error = REFUSED.replace(/; bond0.*/, '');
+  const rows: readonly [cause: Cause, shown: string][] = [
+    [failed(error, { failing: ['apac', 'amer', 'emea'] }), 'connection refused, seen by apac, amer, emea'],
+    [
+      failed(error, { upFrom: groupName('amer'), answer: { by: 'amer', cause: HEALTHY } }),
+      'connection refused, seen by emea; amer reaches it',
+    ],
+    [
+      failed(error, { answer: { by: 'amer', cause: load } }),
+      `${LOAD}, seen by amer; connection refused, seen by emea`,
+    ],
+    [
+      failed(error, { wasOverloaded: true }),
+      'connection refused, seen by emea; overloaded when it last answered',
+    ],
+    [
+      failed(UNMEASURED + error),
+      'no usable payload: connection refused; the service URL passes, seen by emea',
+    ],
+    [
+      failed(error.replace('error: ', 'error: health.service.url: ')),
+      'connection refused at health.service.url, seen by emea',
+    ],
+    [{ kind: 'overruled', by: 'tm-02', cause: load }, `${LOAD}; reported by tm-02`],
+  ];
+  for (const [cause, shown] of rows) it(shown, () => assert.equal(causeText(explain(cause)), shown));
+
+  it('and then why the cache is kept', () =>
+    assert.equal(
+      causeText({ summary: LOAD, keptBecause: 'only 4 of 8 pass' }),
+      `${LOAD}; kept available: only 4 of 8 pass`,
+    ));
 });
 
 describe('the reason in a row', () => {
@@ -96,7 +119,11 @@ describe('the reason in a row', () => {
       `${LOAD}; reported by tm-02; disputed: available here`,
     ],
     [
-      { isDisputed: true, upFrom: 'amer', reason: `REPORTED - down from emea, up from amer: ${REFUSED}` },
+      {
+        isDisputed: true,
+        upFrom: 'amer',
+        cause: seenBy(['emea'], 'connection refused', { by: 'amer', problem: null }),
+      },
       'connection refused, seen by emea; disputed: amer reaches it',
     ],
     [
@@ -133,7 +160,7 @@ describe('an incident', () => {
     [{ seenBy: 'amer-0' }, `down: ${LOAD}`],
     [{ kind: 'up', reason: 'REPORTED - available' }, 'up'],
     [{ kind: 'up', reason: 'a peer sees it available' }, 'up: a peer sees it available'],
-    [{ kind: 'up', reason: 'REPORTED - down from amer, emea: gone' }, 'up despite gone, seen by amer, emea'],
+    [{ kind: 'up', cause: seenBy(['amer', 'emea'], 'gone') }, 'up despite gone, seen by amer, emea'],
     [
       { kind: 'disputed', reason: 'down for this monitor', seenBy: 'tm-2' },
       'disputed: down for tm-2, seen by tm-2',
@@ -177,7 +204,13 @@ it('a state that nobody can confirm is called the last known one, once', () => {
   const cache = { ...newCache('edge'), condition: 'available', isUnconfirmed: true } as const;
   assert.equal(reasonOf(served({ ...cache, reason: 'REPORTED - available' })), 'last known state: available');
   assert.equal(
-    reasonOf(served({ ...cache, reason: 'REPORTED - available; last known state, no answer from amer' })),
+    reasonOf(
+      served({
+        ...cache,
+        reason: 'REPORTED - available',
+        cause: lastKnown({ summary: 'available' }, ['amer']),
+      }),
+    ),
     'the cache does not answer, seen by amer; last known state: available',
   );
 });

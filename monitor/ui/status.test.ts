@@ -10,13 +10,14 @@ const healthy = {
   disputed: 0,
   protection: { kept: 0, held: 0, outliers: 0 },
   snapshot: { source: 'traffic-ops', dateMs: 0, acceptedMs: 0 },
-  refusal: null, othersFailing: [],
+  refusal: null,
+  othersFailing: [],
   usingDummyTO: false,
   trafficOpsError: null,
   lastResultAgeMs: 1000,
   healthIntervalMs: 6000,
   pollTimeoutMs: 2000,
-} as Overview;
+} as unknown as Overview;
 
 const usageAt = (use: number) =>
   ({ full: { count: 1, first: [{ name: 'london', use }] } }) as unknown as NonNullable<Overview['usage']>;
@@ -43,7 +44,11 @@ const cases: [
   [{ snapshot: null }, {}, 'unknown no configuration · cdn'],
   [{ refusal: { code: 'not-ready', reason: 'cut off' } }, {}, 'bad not ready · cdn'],
   [{ refusal: { code: 'cut-off', reason: '' } }, {}, 'bad no verdicts · 9 unconfirmed · cdn'],
-  [{ refusal: { code: 'not-ready', reason: 'no cache' }, failedPolls: 'refused' }, {}, 'bad all polls fail · cdn'],
+  [
+    { refusal: { code: 'not-ready', reason: 'no cache' }, failedPolls: 'refused' },
+    {},
+    'bad all polls fail · cdn',
+  ],
   [
     { refusal: { code: 'not-ready', reason: 'no cache' }, failedPolls: 'refused', othersFailing: ['amer'] },
     {},

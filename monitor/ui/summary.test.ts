@@ -19,7 +19,8 @@ const usage = {
 const healthy = {
   ...{ caches, usage, disputed: 0, protection: { kept: 0, held: 0, outliers: 0 }, snapshot: {} },
   ...{
-    refusal: null, othersFailing: [],
+    refusal: null,
+    othersFailing: [],
     lastResultAgeMs: 0,
     healthIntervalMs: 6000,
     pollTimeoutMs: 2000,
@@ -31,15 +32,26 @@ describe('the first tile', () => {
     ['a healthy CDN', {}, 'good 3 of 3 none down'],
     [
       'a total outage',
-      { refusal: { code: 'not-ready', reason: 'no cache has answered' }, failedPolls: 'refused', unconfirmed: 3 },
+      {
+        refusal: { code: 'not-ready', reason: 'no cache has answered' },
+        failedPolls: 'refused',
+        unconfirmed: 3,
+      },
       'bad ? of 3 no verdicts',
     ],
     ['a lost quorum', { refusal: { code: 'no-quorum', reason: 'too few peers' } }, 'bad ? of 3 no verdicts'],
     ['stalled polls', { lastResultAgeMs: 60_000 }, 'bad ? of 3 no verdicts'],
-    ['the time of catching up', { refusal: { code: 'not-ready', reason: 'caches answer again' } }, 'warn ? of 3 no verdicts'],
+    [
+      'the time of catching up',
+      { refusal: { code: 'not-ready', reason: 'caches answer again' } },
+      'warn ? of 3 no verdicts',
+    ],
     [
       'a start',
-      { refusal: { code: 'not-ready', reason: 'starting' }, caches: { ...caches, available: 1, up: 1, unpolled: 2 } },
+      {
+        refusal: { code: 'not-ready', reason: 'starting' },
+        caches: { ...caches, available: 1, up: 1, unpolled: 2 },
+      },
       'warn ? of 3 no verdicts',
     ],
     [
@@ -59,7 +71,11 @@ describe('the first tile', () => {
 });
 
 it('the notices suspect this monitor only while no other one is known to fail too', () => {
-  const alone = { ...healthy, refusal: { code: 'not-ready', reason: 'its own network may be down' } as const, failedPolls: 'refused' };
+  const alone = {
+    ...healthy,
+    refusal: { code: 'not-ready', reason: 'its own network may be down' } as const,
+    failedPolls: 'refused',
+  };
   const textOf = (overview: Overview) => `${failedPollsText(overview)} ${refusalText(overview)}`;
   assert.match(textOf(alone), /this monitor cannot reach them.*its own network/);
   const together = textOf({ ...alone, othersFailing: ['amer', 'apac'] });

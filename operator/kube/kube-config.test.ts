@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { KubeConfig, type User } from '@kubernetes/client-node';
+import { testFolder } from '../../common/testing/folders.ts';
 import { findCluster, KubeConfigCredentials } from './kube-config.ts';
 
 const CLUSTER = { name: 'c', server: 'https://kube.example:6443/', skipTLSVerify: false };
@@ -15,8 +15,7 @@ function credentialsOf(user: Partial<User>, cluster: object = {}): KubeConfigCre
 }
 
 async function directoryOf(t: TestContext): Promise<string> {
-  const directory = await mkdtemp(path.join(tmpdir(), 'kubeconfig-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = testFolder(t);
   return directory;
 }
 

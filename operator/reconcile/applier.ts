@@ -9,7 +9,6 @@ import {
 } from '../../common/kube/objects.ts';
 import type { Store } from '../../common/kube/store.ts';
 import { messageOf } from '../../common/log.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { controllerOf, findAppliedKind } from '../kube/kinds.ts';
 import { isApplied } from '../resources/applied.ts';
 import { FIELD_MANAGER, shortHash } from '../resources/names.ts';
@@ -91,7 +90,7 @@ export class Applier {
   #compare(manifest: KubeObject): Comparison {
     const kind = findAppliedKind(manifest);
     const labelled = withLabels(manifest, this.#options.labels ?? {});
-    const hash = getOrCreate(this.#hashes, manifest, () => shortHash(labelled));
+    const hash = this.#hashes.getOrInsertComputed(manifest, () => shortHash(labelled));
     const desired = withHash(labelled, hash);
     const id = idOf(desired);
     const live = this.#options.storeOf(kind.kind).get(keyOf(desired));

@@ -5,7 +5,6 @@ import type { AssignmentDocument, GroupMember } from '../../common/assignment/do
 import { type CdnName, cdnName, type GroupName } from '../../common/ids.ts';
 import { CONFIG_MAPS } from '../../common/kube/objects.ts';
 import type { Log } from '../../common/log.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { type Split, splitAmongSites } from '../../common/sites/split.ts';
 import { FileInConfigMap } from '../../common/snapshot/cdn-file/file-in-config-map.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
@@ -197,7 +196,7 @@ export class CdnController {
   }
 
   #shareOf(monitoring: MonitoringConfig): Share {
-    return getOrCreate(this.#shares, monitoring, () =>
+    return this.#shares.getOrInsertComputed(monitoring, () =>
       shareOf(monitoring, this.#context.settings.site?.name ?? null),
     );
   }

@@ -5,7 +5,7 @@ import { type Documents, pollSettingsHash } from '../../common/snapshot/guards/p
 import type { TrialResult } from '../../common/snapshot/guards/poll-trials.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
 import { monitorsTrial, type Tester } from './monitors-trial.ts';
-import { WITHOUT_REACH, reportWith } from './testing/lease-reports.ts';
+import { reportWith, WITHOUT_REACH } from './testing/lease-reports.ts';
 
 const fresh = { monitoring: decodeMonitoring(monitoringDocument()), crConfig: {} } as Documents;
 const hash = pollSettingsHash(fresh);

@@ -1,7 +1,6 @@
 import type { CdnName } from '../../common/ids.ts';
 import type { KubeApi } from '../../common/kube/api.ts';
 import type { Stored } from '../../common/kube/objects.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import type { OperatorLog } from '../config/log.ts';
 import type { OperatorSettings } from '../config/settings.ts';
@@ -55,7 +54,7 @@ export class FirstSeen {
 
   /** Records the object with this uid, and returns the monotonic time when it was first seen. */
   record(uid: string, nowMs: number): number {
-    return getOrCreate(this.#times, uid, () => nowMs);
+    return this.#times.getOrInsertComputed(uid, () => nowMs);
   }
 
   forget(uid: string): void {

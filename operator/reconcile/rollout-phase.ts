@@ -31,11 +31,15 @@ export type Phase =
 /** The objects of a group, and what its status records. */
 export type StoredRollout = RunningPods & Partial<Pick<ResolvedGroup, 'stall' | 'stalledReason'>>;
 
+/** The condition counts too, because a stored status may lack `stall`. */
+export const reachesLess = ({ stall, stalledReason }: StoredRollout): boolean =>
+  stall?.reason === 'ReachesLess' || stalledReason === 'ReachesLess';
+
 /** Returns the first phase that applies. Without the status, it is never `Stalled`. */
 export function phaseOf(group: StoredRollout): Phase {
-  const { live, pods, record, stall, stalledReason } = group;
+  const { live, pods, record, stalledReason } = group;
   const hasOutdated = pods.some((pod) => isOutdated(pod, group));
-  if (stall?.reason === 'ReachesLess' || (stalledReason && !hasOutdated && !pods.some(isServing))) return 'Stalled';
+  if (reachesLess(group) || (stalledReason && !hasOutdated && !pods.some(isServing))) return 'Stalled';
   const isPending = pendingRollout(group) !== null;
   const replacing = record?.replacing ?? {};
   const named = pods.filter(({ metadata }) => metadata.name in replacing);

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { temporaryFolder } from '../../common/testing/folders.ts';
 
 test('the Job handles SIGTERM itself, because the first process of a container would ignore it', async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  using folder = mkdtempDisposableSync(path.join(tmpdir(), 'tm-job-'));
+  using folder = temporaryFolder();
   const KUBECONFIG = path.join(folder.path, 'kubeconfig');
   const kubeconfig = {
     clusters: [{ name: 'c', cluster: { server: `http://127.0.0.1:${port}` } }],

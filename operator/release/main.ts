@@ -91,7 +91,8 @@ async function check(): Promise<void> {
   await withRelease((release) => checkRollout({ ...release, settingsHash: required('SETTINGS_HASH') }));
   // A release without the Service sets no URL.
   const url = process.env['ROUTER_URL'];
-  if (url !== undefined) log(await checkRouterService({ url, deadlineMs: deadlineMs(), clock: monotonicClock }));
+  if (url !== undefined)
+    log(await checkRouterService({ url, deadlineMs: deadlineMs(), clock: monotonicClock }));
 }
 
 async function withRelease(work: (release: ReleaseGroupsOptions) => Promise<void>): Promise<void> {

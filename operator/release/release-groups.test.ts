@@ -9,7 +9,11 @@ import { impatient } from './testing/impatient-clock.ts';
 
 const groupsPath = collectionPath(GROUPS, 'cdn');
 
-const desired = (...names: readonly string[]): GroupList => ({ groups: names.map((name) => ({ name, spec: {} })), hash: names.join('+'), owner: 'job' });
+const desired = (...names: readonly string[]): GroupList => ({
+  groups: names.map((name) => ({ name, spec: {} })),
+  hash: names.join('+'),
+  owner: 'job',
+});
 
 /** The logic of the chart's Job for release `my-cdn`. */
 function job({ api }: FakeApi, cdn = 'video'): ReleaseGroups {

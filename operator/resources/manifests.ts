@@ -110,10 +110,7 @@ function stateClaim({ size, storageClassName }: VolumeParameters): Wire<V1Persis
 export const ACCESS_ANNOTATION = 'trafficcontrol.cdn/traffic-ops';
 
 /** The ConfigMap of a group: a copy of `traffic_monitor.cfg` and, once there is one, the assignment document. */
-export function groupConfigMap(
-  plan: GroupPlan,
-  assignment: AssignmentDocument | null,
-): Wire<V1ConfigMap> {
+export function groupConfigMap(plan: GroupPlan, assignment: AssignmentDocument | null): Wire<V1ConfigMap> {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',

@@ -82,5 +82,4 @@ async function bundle(target: string, wanted: readonly ProgramName[]): Promise<r
   return [...new Set(folders.filter((folder) => folder !== undefined))];
 }
 
-if (process.argv[1] === import.meta.filename)
-  await build(path.resolve(process.argv[2] ?? path.join(projectRoot, 'dist')));
+if (import.meta.main) await build(path.resolve(process.argv[2] ?? path.join(projectRoot, 'dist')));

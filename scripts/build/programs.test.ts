@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { testFolder } from '../../common/testing/folders.ts';
 import { commandFile } from './programs.ts';
 
 test('a command refuses a Node.js on which the programs fail, and starts its program on others', (t) => {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-command-'));
-  t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   fs.mkdirSync(path.join(folder, 'monitor'));
   fs.writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
   fs.writeFileSync(path.join(folder, 'monitor/main.js'), 'console.log("started");');

@@ -12,7 +12,9 @@ const skip =
   git('cat-file', '-e', lastRelease).status !== 0 &&
   `this clone lacks ${lastRelease}; run "git fetch --unshallow --tags"`;
 
-const released = skip ? new Set<string>() : publicNames((file) => git('show', `${lastRelease}:${file}`).stdout);
+const released = skip
+  ? new Set<string>()
+  : publicNames((file) => git('show', `${lastRelease}:${file}`).stdout);
 
 test('the last release has public names of every kind', { skip }, () => {
   assert.deepEqual(new Set([...released].map((line) => line.split(': ')[0])), new Set(kindsOfNames));

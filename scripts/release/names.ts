@@ -27,6 +27,6 @@ export function imageRepository(name: string): string {
 export function checkTag(tag: string, version: string): void {
   if (tag === gitTag(version)) return;
   throw new Error(
-    `tag ${tag} does not match version ${version} in package.json; delete the tag, and create it with "npm run new-version"`,
+    `tag ${tag} does not match version ${version} in package.json; delete the tag, and create it with "npm version"`,
   );
 }

@@ -11,10 +11,13 @@ export async function packNpmPackage(folder: string, scratch: string): Promise<v
   // Build outside the clone, whose `dist` may be in use.
   const staged = path.join(scratch, 'npm');
   const bundled = await build(path.join(staged, 'dist'));
-  // Drop the development fields. npm would warn users about the package's scripts.
-  const { scripts, devDependencies, ...manifest } = JSON.parse(readProjectFile('package.json')) as {
+  // The programs have their packages bundled, and npm would warn users about the scripts.
+  const { scripts, dependencies, devDependencies, ...manifest } = JSON.parse(
+    readProjectFile('package.json'),
+  ) as {
     readonly files: readonly string[];
     readonly scripts: object;
+    readonly dependencies: object;
     readonly devDependencies: object;
   };
   fs.writeFileSync(path.join(staged, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);

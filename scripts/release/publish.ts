@@ -70,7 +70,7 @@ function publish(): void {
   }
 }
 
-if (process.argv[1] === import.meta.filename) {
+if (import.meta.main) {
   try {
     publish();
   } catch (error) {

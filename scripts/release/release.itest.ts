@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { load } from 'js-yaml';
+import { testFolder } from '../../common/testing/folders.ts';
 import { hasProgram } from '../../e2e/cluster/host-command.ts';
 import { whyMissing } from '../../e2e/tools/tools.ts';
 import { architecture } from '../build/platform.ts';
@@ -37,7 +37,7 @@ function deadLinks(folder: string): readonly string[] {
 
 describe('a release', { skip: missing ?? false }, () => {
   const version = projectVersion();
-  const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-release-test-'));
+  const scratch = testFolder({ after });
   const folder = path.join(scratch, 'release');
   const chart = path.join(scratch, 'traffic-monitor');
   const archive = `traffic-monitor-operator-image-${version}-${architecture}.tar`;
@@ -51,7 +51,6 @@ describe('a release', { skip: missing ?? false }, () => {
     await writeRelease(folder, [packNpmPackage, packChart, buildImageArchive]);
     run('tar', '--extract', `--file=${chartPackage}`, `--directory=${scratch}`);
   });
-  after(() => fs.rmSync(scratch, { recursive: true, force: true }));
 
   test('has all files, with their checksums', () => {
     const files = [chartPackage, npmPackage, archive, 'sbom.json'].sort();

@@ -24,12 +24,12 @@ export function releaseParts(image: string, withChart: boolean): readonly Part[]
 export async function writeRelease(folder: string, parts: readonly Part[]): Promise<void> {
   // All parts get the same timestamp.
   process.env['BUILD_TIMESTAMP'] ??= new Date().toISOString();
-  const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-release-'));
+  using scratch = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tmo-release-'));
   fs.mkdirSync(folder, { recursive: true });
   const printed = new Set<string>();
   try {
     for (const write of parts) {
-      await write(folder, scratch);
+      await write(folder, scratch.path);
       for (const name of fs.readdirSync(folder).filter((file) => !printed.has(file))) {
         printed.add(name);
         const { size } = fs.statSync(path.join(folder, name));
@@ -40,7 +40,5 @@ export async function writeRelease(folder: string, parts: readonly Part[]): Prom
   } catch (error) {
     for (const name of fs.readdirSync(folder)) fs.rmSync(path.join(folder, name), { recursive: true });
     throw error;
-  } finally {
-    fs.rmSync(scratch, { recursive: true, force: true });
   }
 }

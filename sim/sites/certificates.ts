@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -68,28 +68,25 @@ commonName = supplied
 `;
 
 function sign(name: string, extensions: string, days: number, issuer: Pair | null): Pair {
-  const cwd = mkdtempSync(join(tmpdir(), 'site-certificate-'));
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'site-certificate-'));
+  const cwd = temporary.path;
   const openssl = (command: string, ...more: string[]): void =>
     void execFileSync('openssl', [...command.split(' '), ...more], { cwd, stdio: 'pipe' });
-  try {
-    const files = {
-      extensions,
-      config: CA_CONFIG,
-      index: '',
-      'ca.crt': issuer?.cert ?? '',
-      'ca.key': issuer?.key ?? '',
-    };
-    for (const [file, text] of Object.entries(files)) writeFileSync(join(cwd, file), text);
-    openssl('ecparam -name prime256v1 -genkey -noout -out key');
-    openssl('req -new -key key -out request -subj', `/CN=${name}`);
-    const signer = issuer === null ? '-signkey key' : '-CA ca.crt -CAkey ca.key -CAcreateserial';
-    const end = new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '');
-    const command = Number.isInteger(days)
-      ? `x509 -req -sha256 -days ${days} ${signer}`
-      : `ca -batch -notext -config config -enddate ${end}`;
-    openssl(`${command} -in request -extfile extensions -out cert`);
-    return { cert: readFileSync(join(cwd, 'cert'), 'utf8'), key: readFileSync(join(cwd, 'key'), 'utf8') };
-  } finally {
-    rmSync(cwd, { recursive: true, force: true });
-  }
+  const files = {
+    extensions,
+    config: CA_CONFIG,
+    index: '',
+    'ca.crt': issuer?.cert ?? '',
+    'ca.key': issuer?.key ?? '',
+  };
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(cwd, file), text);
+  openssl('ecparam -name prime256v1 -genkey -noout -out key');
+  openssl('req -new -key key -out request -subj', `/CN=${name}`);
+  const signer = issuer === null ? '-signkey key' : '-CA ca.crt -CAkey ca.key -CAcreateserial';
+  const end = new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '');
+  const command = Number.isInteger(days)
+    ? `x509 -req -sha256 -days ${days} ${signer}`
+    : `ca -batch -notext -config config -enddate ${end}`;
+  openssl(`${command} -in request -extfile extensions -out cert`);
+  return { cert: readFileSync(join(cwd, 'cert'), 'utf8'), key: readFileSync(join(cwd, 'key'), 'utf8') };
 }

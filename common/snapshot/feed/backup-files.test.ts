@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmod, chown, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, chown, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { profileName } from '../../ids.ts';
+import { testFolder } from '../../testing/folders.ts';
 import { GzippedDocument } from '../../traffic-ops/gzipped-document.ts';
 import { crConfigText, goMonitoringBackup, monitoringDocument } from '../../traffic-ops/testing/fixtures.ts';
 import { until } from '../testing/feed-harness.ts';
@@ -21,8 +21,7 @@ const documents = {
 };
 
 async function setUp(t: TestContext) {
-  const directory = await mkdtemp(path.join(tmpdir(), 'traffic-ops-backup-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = testFolder(t);
   const paths = { crConfig: path.join(directory, 'cr'), monitoring: path.join(directory, 'tm') };
   return { directory, paths, files: new BackupFiles(paths) };
 }

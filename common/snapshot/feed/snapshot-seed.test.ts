@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { testFolder } from '../../testing/folders.ts';
 import { crConfigText, monitoringDocument } from '../../traffic-ops/testing/fixtures.ts';
 import { pieceNames, readSeed, SEED_FILES } from './snapshot-seed.ts';
 
 const monitoring = JSON.stringify(monitoringDocument());
 
 async function setUp(t: TestContext) {
-  const root = await mkdtemp(path.join(tmpdir(), 'snapshot-seed-'));
-  t.after(() => rm(root, { recursive: true }));
+  const root = testFolder(t);
   const seed = async (documents: { crConfig?: string; monitoring?: string }): Promise<void> => {
     if (documents.crConfig !== undefined)
       await writeFile(path.join(root, SEED_FILES.crConfig), gzipSync(documents.crConfig));

@@ -1,7 +1,6 @@
 /** Finds out whether a snapshot changes how caches are polled. */
 import { createHash } from 'node:crypto';
 import type { CacheName } from '../../ids.ts';
-import { getOrCreate } from '../../maps.ts';
 import { finish, STEP_ITEMS, type Work } from '../../work.ts';
 import { hasSameCaches, newNames } from '../cache-identity.ts';
 import { withHttpsPorts } from '../cr-config.ts';
@@ -61,7 +60,9 @@ const SERVER_READERS = Object.values(SERVER_SETTINGS);
 const profileValues = new WeakMap<Profile, readonly Setting[]>();
 
 const profileSettingsOf = (profile: Profile): readonly Setting[] =>
-  getOrCreate(profileValues, profile, () => Object.values(PROFILE_SETTINGS).map((read) => read(profile)));
+  profileValues.getOrInsertComputed(profile, () =>
+    Object.values(PROFILE_SETTINGS).map((read) => read(profile)),
+  );
 
 /** Returns the values in the order of `SETTING_NAMES`, or none if the cache or its profile is missing. */
 function settingsOf(cache: CacheName, documents: Documents): readonly Setting[] {

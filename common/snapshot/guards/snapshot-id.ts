@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { getOrCreate } from '../../maps.ts';
 import type { MonitoringConfig } from '../monitoring.ts';
 import type { Documents } from './poll-changes.ts';
 
@@ -8,7 +7,7 @@ const fileIds = new WeakMap<MonitoringConfig, string>();
 /** Names a snapshot for other monitors: by its date, or for a CDN file, whose time means nothing, by its content. */
 export const snapshotId = ({ monitoring, crConfig }: Documents): string =>
   monitoring.isFromFile
-    ? getOrCreate(fileIds, monitoring, () => `file-${contentHash(monitoring)}`)
+    ? fileIds.getOrInsertComputed(monitoring, () => `file-${contentHash(monitoring)}`)
     : String(crConfig.stats.date ?? 0);
 
 /** Returns the date in a snapshot's ID. That of a CDN file is NaN, and so neither older nor newer than any other. */

@@ -3,7 +3,6 @@ import { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
 import type { KubeObject, TextAnswer } from '../../api/rest.ts';
 import { chartFolder, type Values } from '../../chart/helm.ts';
 import type { SampledMonitor } from '../../distributed/testing/sampler.ts';
-import type { Cluster } from '../cluster.ts';
 import { imageValues } from '../image-name.ts';
 import { raisePriority } from './cpu-scheduling.ts';
 import { inventory } from './inventory.ts';
@@ -148,8 +147,9 @@ export class CdnFixture {
     };
   }
 
-  /** Creates or updates a group, with its pods pinned to `node`. */
-  async applyGroup(name: string, node: string, location: CachegroupName): Promise<void> {
+  /** Creates or updates a group, with its pods pinned to `node` if one is given. */
+  async applyGroup(name: string, node: string | null, location: CachegroupName): Promise<void> {
+    const placed = node === null ? {} : { nodeSelector: { 'kubernetes.io/hostname': node } };
     await this.cluster.admin.apply(`${this.#groups}/${name}`, {
       apiVersion: 'trafficcontrol.cdn/v1alpha1',
       kind: 'TrafficMonitorGroup',
@@ -160,7 +160,7 @@ export class CdnFixture {
         replicas: 2,
         failoverAfterSeconds: 10,
         failbackAfterSeconds: 5,
-        podTemplate: { spec: { nodeSelector: { 'kubernetes.io/hostname': node }, tolerations: unreachable } },
+        podTemplate: { spec: { ...placed, tolerations: unreachable } },
       },
     });
   }
@@ -186,7 +186,7 @@ export class CdnFixture {
   askPod(name: string, where: string): Promise<TextAnswer> {
     const address = this.#pods.get(name)?.status.podIP;
     if (address === undefined) throw new Error(`pod ${name} has no address`);
-    return this.cluster.reachPod({ name, address }, monitorPort)(where, requestTimeoutMs);
+    return this.cluster.reachPod({ address }, monitorPort)(where, requestTimeoutMs);
   }
 
   /**

@@ -1,8 +1,8 @@
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { dump } from 'js-yaml';
+import { testFolder } from '../../../common/testing/folders.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { MonitorChild } from '../../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../../monitor/testing/servers.ts';
@@ -29,8 +29,7 @@ export async function watchFile(t: TestContext, cachegroups: readonly FileCacheg
     const all = Array.from({ length: caches }, (_, index) => [`${name}-${index}`, cacheOf(index)]);
     return [name, { ...(at && { latitude: at[0], longitude: at[1] }), caches: Object.fromEntries(all) }];
   });
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-ui-'));
-  t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   const file = path.join(folder, 'cdn.yaml');
   const profile = { 'health.service.url': 'http://${hostname}/', 'health.connection.timeout': '1m' };
   fs.writeFileSync(

@@ -40,10 +40,10 @@ export async function axeFindings(page: Page): Promise<string[]> {
   return violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
 }
 
-/** Overrides these cells of `/api/caches` for the last two caches. A `reason` brings its `cause`. */
+/** Overrides these cells of `/api/caches` for the last two caches. A `reason` brings a `cause`, unless that is given. */
 export async function replaceCells(page: Page, cells: Readonly<Record<string, unknown>>): Promise<void> {
   const { reason } = cells;
-  const all = typeof reason === 'string' ? { ...cells, cause: explainText(reason) } : cells;
+  const all = typeof reason === 'string' ? { cause: explainText(reason), ...cells } : cells;
   await page.route('**/api/caches', async (route) => {
     const response = await route.fetch();
     const json = await response.json();

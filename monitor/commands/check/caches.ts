@@ -1,6 +1,5 @@
 /** The part of the check that `--poll` adds. */
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { counted, plural } from '../../../common/message-text.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { Responsibility } from '../../fleet/ownership/responsibility.ts';
@@ -49,7 +48,7 @@ export async function checkCaches(plan: Plan, options: CacheCheckOptions, report
     if (poller === 'stat') {
       if (outcome.kind === 'sample') thresholds.addStatistics(state.monitored, outcome.sample.stats);
     } else if (state.verdict?.[`${family}Available`] !== true) {
-      getOrCreate(failures, cache, (): Failures => ({}))[family] = statusWithAdvice(state.verdict);
+      failures.getOrInsertComputed(cache, (): Failures => ({}))[family] = statusWithAdvice(state.verdict);
     }
   };
   const states = await pollUntilJudged({ plan: plan.caches, targets, ...options, onPoll });
@@ -88,7 +87,7 @@ function reportVerdicts(
       continue;
     }
     const warn = (what: string, reason: string) =>
-      getOrCreate(warnings, what, () => []).push({ cache, reason });
+      warnings.getOrInsertComputed(what, () => []).push({ cache, reason });
     for (const family of ['ipv4', 'ipv6'] as const) {
       const reason = failed[family];
       const what = verdict[`${family}Available`] ? 'failed an earlier poll' : 'would be unavailable';

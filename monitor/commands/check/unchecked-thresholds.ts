@@ -1,5 +1,4 @@
 import type { CacheName, ProfileName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { counted } from '../../../common/message-text.ts';
 import { THRESHOLD_PREFIX } from '../../../common/snapshot/parameters.ts';
 import { inProfile, type Warning } from '../../../common/snapshot/warning.ts';
@@ -55,8 +54,11 @@ export class UncheckedThresholds {
   }
 
   #add({ name, server }: MonitoredCache, stat: string, isChecked: boolean, reasonOf: () => string): void {
-    const usages = getOrCreate(this.#profiles, server.profile, () => new Map<string, Usage>());
-    const usage = getOrCreate(usages, stat, (): Usage => ({ checked: 0, unchecked: [], reason: null }));
+    const usages = this.#profiles.getOrInsertComputed(server.profile, () => new Map<string, Usage>());
+    const usage = usages.getOrInsertComputed(
+      stat,
+      (): Usage => ({ checked: 0, unchecked: [], reason: null }),
+    );
     if (isChecked) {
       usage.checked++;
       return;

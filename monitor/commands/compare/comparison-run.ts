@@ -152,9 +152,8 @@ export class Disagreements {
     }
     const exceeded: Disagreement[] = [];
     for (const [key, difference] of present) {
-      const open = this.#open.get(key) ?? newlyOpen(difference, timeMs);
+      const open = this.#open.getOrInsertComputed(key, () => newlyOpen(difference, timeMs));
       open.disagreement = { ...open.disagreement, lastSeenMs: timeMs };
-      this.#open.set(key, open);
       if (open.isReported || !this.#isLong(open.disagreement)) continue;
       open.isReported = true;
       exceeded.push(open.disagreement);

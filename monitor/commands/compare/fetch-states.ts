@@ -20,7 +20,7 @@ export function statesFetcher(verifyCertificates: boolean, timeoutMs = TIMEOUT_M
   });
   return {
     async fetch(url) {
-      const deadline = new Deadline((ms) => new Error(`no complete answer within ${ms} ms`));
+      using deadline = new Deadline((ms) => new Error(`no complete answer within ${ms} ms`));
       deadline.start(timeoutMs);
       try {
         const { statusCode, body } = await client.get(url, { signal: deadline.signal });
@@ -30,8 +30,6 @@ export function statesFetcher(verifyCertificates: boolean, timeoutMs = TIMEOUT_M
         return { kind: 'states', states: readCrStates(text) };
       } catch (error) {
         return { kind: 'failure', reason: requestProblem(error) };
-      } finally {
-        deadline.release();
       }
     },
     close: () => client.close(),

@@ -66,10 +66,7 @@ export async function readCacheReport(client: StatusClient, given: string): Prom
   const { fqdn, profile, hasIpv4, hasIpv6, isPolledHere, polledBy, pollerError, health } = detail;
   if (pollerError) notes.push(withAdvice(pollerError, monitor.name, detail, groups));
   const measuredBy = isPolledHere ? monitor.name : pollerError ? null : (polledBy?.monitor ?? null);
-  const cache =
-    readCaches(table, detail.familyFailures).find(
-      (one) => one.name === row.name,
-    ) ?? row;
+  const cache = readCaches(table, detail.familyFailures).find((one) => one.name === row.name) ?? row;
   return {
     monitor,
     cache: { ...cache, fqdn, profile, hasIpv4, hasIpv6 },

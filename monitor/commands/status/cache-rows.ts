@@ -62,7 +62,8 @@ export function readCaches(
   const disputed = new Set(document.disputed);
   return readRows(document).map((listed) => {
     const failure = failures && listed.downFamily ? failures[listed.downFamily] : listed.familyFailure;
-    const row = { ...listed,
+    const row = {
+      ...listed,
       familyFailure: failure && { shortError: shortError(failure.error), ...failure },
     };
     const { name, type, status } = row;

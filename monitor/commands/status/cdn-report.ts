@@ -80,7 +80,8 @@ export async function readCdnReport(
   // A filter gets a current table. The shared one may be seconds older than the monitor's readiness.
   const table = await client.read<CacheTableDocument>('api/caches?state=available,down,unknown', 'rows');
   const all = readCaches(table);
-  const chosen = all.length === 0 && monitor.notReady !== null ? all : inCachegroups(all, cachegroups, monitor.cdn);
+  const chosen =
+    all.length === 0 && monitor.notReady !== null ? all : inCachegroups(all, cachegroups, monitor.cdn);
   const selected = new Set(chosen.map(({ cachegroup }) => cachegroup));
   return {
     monitor,

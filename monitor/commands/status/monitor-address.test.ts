@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { testFolder } from '../../../common/testing/folders.ts';
 import { makeCertificates } from '../../testing/certificates.ts';
 import { freePort, httpServer, portOf } from '../../testing/servers.ts';
 import { findMonitor } from './monitor-address.ts';
@@ -11,8 +11,7 @@ import { askStatus } from './status.ts';
 import { fakeMonitor } from './testing/fake-monitor.ts';
 
 function machine(t: TestContext, listen = '127.68.9.1:9') {
-  const folder = mkdtempSync(join(tmpdir(), 'status-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = testFolder(t);
   mkdirSync(join(folder, 'cwd'));
   const places = {
     firstProcess: folder,

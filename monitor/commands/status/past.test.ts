@@ -81,7 +81,10 @@ function pastStatus(t: TestContext, changes: Partial<Moment> = {}) {
     },
   };
   // What the monitor does now must not colour the past.
-  const routes = { '/api/overview': { refusal: { code: 'not-ready', reason: 'starting' } }, '/api/moment': { ...moment, ...changes } };
+  const routes = {
+    '/api/overview': { refusal: { code: 'not-ready', reason: 'starting' } },
+    '/api/moment': { ...moment, ...changes },
+  };
   return statusAt(t, fakeMonitor([], routes));
 }
 
@@ -149,9 +152,6 @@ These are the states of 2026-05-07T03:00:00Z, not the current ones.
 
   it('names the version that it needs', async (t) => {
     const { exitCode, stderr } = await (await statusAt(t, fakeMonitor([])))('--at', '03:00');
-    assert.match(
-      `${exitCode} ${stderr}`,
-      /^3 .*--at needs a monitor of version 0\.5\.0 or later; upgrade tm-1/,
-    );
+    assert.match(`${exitCode} ${stderr}`, /^3 .*api\/moment.*a monitor of version 0\.5\.0 or later/);
   });
 });

@@ -35,10 +35,7 @@ export class StatusClient {
    * @param member one that the document must have
    * @throws {CommandError} saying what failed and what to do
    */
-  async read<Document>(
-    route: string,
-    member: keyof Document & string,
-  ): Promise<Document> {
+  async read<Document>(route: string, member: keyof Document & string): Promise<Document> {
     const url = new URL(route, this.address.url);
     const failure = (problem: string): CommandError =>
       new CommandError(EXIT.noAnswer, `cannot read ${withoutCredentials(url.href)}: ${problem}`);

@@ -41,6 +41,7 @@ describe('status without a cache', () => {
   it('lists everything that is not simply available, failures first', async (t) => {
     const status = await statusAt(t, fakeMonitor(caches));
     const stdout = `CDN my-cdn, seen by tm-1: 3 of 9 caches available, 1 unconfirmed, 3 down, 1 out of service, 1 waiting (1 held, 1 kept, 1 ipv6-down)
+No router has asked this monitor, or any that reports to it.
 
 CACHE   CACHEGROUP  STATE                  SINCE                 FOR    REASON
 dead    london      down                   2026-05-07T04:03:01Z  2m5s   connection refused
@@ -93,7 +94,11 @@ admin   london      out                    2026-05-07T04:03:01Z  >2m5s  set to A
   });
 
   it('gives no good news from a monitor that knows nothing yet', async (t) => {
-    const overview = { refusal: { code: 'not-ready', reason: 'no config yet' }, trafficOpsError: 'refused', snapshot: null };
+    const overview = {
+      refusal: { code: 'not-ready', reason: 'no config yet' },
+      trafficOpsError: 'refused',
+      snapshot: null,
+    };
     const status = await statusAt(t, fakeMonitor([], { '/api/overview': overview }));
     const { exitCode, stdout } = await status('--cachegroup', 'london');
     assert.match(stdout, /^NOT READY: .*: no config yet\nWarning: Traffic Ops: refused\n$/);
@@ -128,30 +133,33 @@ admin   london      out                    2026-05-07T04:03:01Z  >2m5s  set to A
     assert.equal(await causeOf({ ...row, cause: { summary: 'as served' } }), 'as served');
   });
 
-    it('counts no cache as up while the monitor refuses routers', async (t) => {
-      const refusal = { code: 'cut-off', reason: 'cut off' };
-      const routers = { ageMs: 0, monitor: 'tm-1', addresses: { count: 1, first: ['127.0.0.1'] } };
-      const routes = { '/api/overview': { refusal, routers }, '/api/cache': detail };
-      const status = await statusAt(
-        t,
-        fakeMonitor(['a', 'b'].map((name) => ({ name, isUnconfirmed: true })), routes),
-      );
-      const { exitCode, stdout } = await status();
-      assert.match(
-        `${exitCode} ${stdout}`,
-        /^4 NOT READY: .*: cut off\n.*: 0 of 2 caches available, 2 unconfirmed\n\n/,
-      );
-      assert.match(stdout, /^a +london +unconfirmed .*last known state: available$/m);
-      assert.match((await status('a')).stdout, /^State: +unconfirmed, seen by tm-1$/m);
-      const {
-        counts,
-        caches: [first],
-      } = JSON.parse((await status('--json')).stdout);
-      assert.deepEqual(
-        [counts.up, counts.available, first.state, first.flags],
-        [0, 2, 'available', ['unconfirmed']],
-      );
-    });
+  it('counts no cache as up while the monitor refuses routers', async (t) => {
+    const refusal = { code: 'cut-off', reason: 'cut off' };
+    const routers = { ageMs: 0, monitor: 'tm-1', addresses: { count: 1, first: ['127.0.0.1'] } };
+    const routes = { '/api/overview': { refusal, routers }, '/api/cache': detail };
+    const status = await statusAt(
+      t,
+      fakeMonitor(
+        ['a', 'b'].map((name) => ({ name, isUnconfirmed: true })),
+        routes,
+      ),
+    );
+    const { exitCode, stdout } = await status();
+    assert.match(
+      `${exitCode} ${stdout}`,
+      /^4 NOT READY: .*: cut off\n.*: 0 of 2 caches available, 2 unconfirmed\n\n/,
+    );
+    assert.match(stdout, /^a +london +unconfirmed .*last known state: available$/m);
+    assert.match((await status('a')).stdout, /^State: +unconfirmed, seen by tm-1$/m);
+    const {
+      counts,
+      caches: [first],
+    } = JSON.parse((await status('--json')).stdout);
+    assert.deepEqual(
+      [counts.up, counts.available, first.state, first.flags],
+      [0, 2, 'available', ['unconfirmed']],
+    );
+  });
 
   it('does not blame the monitor if the other groups reach no cache either', async (t) => {
     const overview = { failedPolls: 'timeout (9 caches)', othersFailing: ['amer', 'apac'] };
@@ -160,7 +168,10 @@ admin   london      out                    2026-05-07T04:03:01Z  >2m5s  set to A
   });
 
   it('is not ready without a quorum', async (t) => {
-    const status = await statusAt(t, fakeMonitor(caches, { '/api/overview': { refusal: { code: 'no-quorum', reason: 'no peers' } } }));
+    const status = await statusAt(
+      t,
+      fakeMonitor(caches, { '/api/overview': { refusal: { code: 'no-quorum', reason: 'no peers' } } }),
+    );
     const { exitCode, stdout } = await status();
     assert.match(`${exitCode} ${stdout}`, /^4 NOT READY: .*no peers\nCDN my-cdn/);
   });
@@ -183,7 +194,13 @@ describe('status of a cache', () => {
         { name: 'apac', cachegroups: ['london'], reachable: true, site: true },
       ];
       const routes = {
-        '/api/cache': { ...detail, isPolledHere: false, polledBy: null, pollerError: 'no such route', ...known },
+        '/api/cache': {
+          ...detail,
+          isPolledHere: false,
+          polledBy: null,
+          pollerError: 'no such route',
+          ...known,
+        },
         '/api/monitor-groups': { mode: 'distributed', groups },
       };
       const { exitCode, stdout } = await (await statusAt(t, fakeMonitor(caches, routes)))('DEAD');

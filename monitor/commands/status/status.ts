@@ -38,10 +38,9 @@ export async function runStatus(args: readonly string[]): Promise<void> {
 /** Asks the monitor, and returns what to print. It never throws, and leaves no request running. */
 export async function askStatus(args: readonly string[]): Promise<Outcome> {
   const ended = new AbortController();
-  let timer: NodeJS.Timeout | undefined;
   try {
     const options = parseStatusArguments(args);
-    timer = setTimeout(() => ended.abort(), options.timeoutMs);
+    using _timer = setTimeout(() => ended.abort(), options.timeoutMs);
     const client = new StatusClient(await findMonitor(options), ended.signal);
     const { report, lines, caches, isRefusing } = await collect(client, options);
     const stdout = textOf(options.isJson ? JSON.stringify(report, null, 2).split('\n') : lines());
@@ -56,7 +55,6 @@ export async function askStatus(args: readonly string[]): Promise<Outcome> {
           };
     return { exitCode, stdout: '', stderr: textOf([message]) };
   } finally {
-    clearTimeout(timer);
     ended.abort();
   }
 }

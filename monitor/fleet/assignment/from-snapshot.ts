@@ -10,7 +10,6 @@ import {
   groupName,
   type MonitorName,
 } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import type { Split } from '../../../common/sites/split.ts';
 import type { MonitoringConfig } from '../../../common/snapshot/monitoring.ts';
 import { CACHEGROUPS_PREFIX } from '../../../common/snapshot/parameters.ts';
@@ -54,7 +53,7 @@ export function computeAssignment(
     if (status !== own.status || cachegroup === '') continue;
     const group = groupName(cachegroup);
     const member = { name, host: fqdn, port };
-    getOrCreate(members, group, () => []).push(member);
+    members.getOrInsertComputed(group, () => []).push(member);
   }
   const names = [...members.keys()].sort(byByteOrder);
   const { polled, warnings } = cachegroupsOf(names, config);

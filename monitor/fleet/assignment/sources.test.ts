@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { type AssignmentDocument, encodeAssignment } from '../../../common/assignment/document.ts';
 import { cdnName, groupName, monitorName } from '../../../common/ids.ts';
 import { recordingLog } from '../../../common/kube/testing/harness.ts';
+import { testFolder } from '../../../common/testing/folders.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { AssignmentSources } from './sources.ts';
 
@@ -21,8 +21,7 @@ const document = (revision: number): AssignmentDocument => ({
 });
 
 async function sourcesOf(t: TestContext, uses: { file?: boolean; configMap?: string }) {
-  const directory = await mkdtemp(path.join(tmpdir(), 'assignment-'));
-  t.after(() => rm(directory, { recursive: true }));
+  const directory = testFolder(t);
   const file = path.join(directory, 'assignment.json');
   const errors: string[] = [];
   let accepted = 0;

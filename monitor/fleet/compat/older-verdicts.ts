@@ -1,5 +1,4 @@
 import { type GroupName, groupName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { HEALTHY } from '../../health/cause.ts';
 import { isUpOver } from '../../health/family-events.ts';
@@ -42,8 +41,7 @@ export class OlderVerdicts {
     const isForeignStatus =
       isAdminDown(text) && status === 'REPORTED' && !this.#known.isOwner(observer, cache);
     if (isLastState || isForeignStatus) return [];
-    const polled = getOrCreate(
-      this.#families,
+    const polled = this.#families.getOrInsertComputed(
       this.#known.roster.find(observer) ?? observer,
       () => new Set(),
     );

@@ -93,7 +93,7 @@ export class ChangeListener {
       // Something may have changed before the stream was open.
       onChange();
       let rest = '';
-      for await (const text of body) {
+      for await (const text of body.setEncoding('utf8')) {
         const lines = `${rest}${text}`.split('\n');
         rest = lines.pop()?.slice(0, MAX_LINE_LENGTH) ?? '';
         for (const line of lines) if (line.startsWith('news:')) onNews?.(JSON.parse(line.slice(5)));

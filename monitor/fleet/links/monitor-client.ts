@@ -66,33 +66,29 @@ export class MonitorClient {
   /** @throws StatusError, DeadlineError, or the errors of the connection */
   async text(url: string, options: TextOptions): Promise<string> {
     const { timeoutMs, maxTransferMs = 0, maxBytes, keepAlive = true, onResponse } = options;
-    const deadline = new Deadline(() => new DeadlineError());
+    using deadline = new Deadline(() => new DeadlineError());
     const renewsUntilMs = performance.now() + maxTransferMs;
     const renew = (): void => {
       if (performance.now() < renewsUntilMs) deadline.start(timeoutMs);
     };
-    try {
-      deadline.start(timeoutMs);
-      const request = { headers: this.#headers, keepAlive, signal: deadline.signal };
-      const { headers, body } = await this.#get(this.#pools.own.for(url), url, request);
-      onResponse?.();
+    deadline.start(timeoutMs);
+    const request = { headers: this.#headers, keepAlive, signal: deadline.signal };
+    const { headers, body } = await this.#get(this.#pools.own.for(url), url, request);
+    onResponse?.();
+    renew();
+    const chunks: Buffer[] = [];
+    let length = 0;
+    body.on('data', (chunk: Buffer) => {
+      length += chunk.length;
+      if (length > maxBytes) body.destroy(new Error(`the response has more than ${maxBytes} bytes`));
+      else chunks.push(chunk);
       renew();
-      const chunks: Buffer[] = [];
-      let length = 0;
-      body.on('data', (chunk: Buffer) => {
-        length += chunk.length;
-        if (length > maxBytes) body.destroy(new Error(`the response has more than ${maxBytes} bytes`));
-        else chunks.push(chunk);
-        renew();
-      });
-      await finished(body);
-      const bytes = Buffer.concat(chunks);
-      return String(
-        headers['content-encoding'] === 'gzip' ? gunzipSync(bytes, { maxOutputLength: maxBytes }) : bytes,
-      );
-    } finally {
-      deadline.release();
-    }
+    });
+    await finished(body);
+    const bytes = Buffer.concat(chunks);
+    return String(
+      headers['content-encoding'] === 'gzip' ? gunzipSync(bytes, { maxOutputLength: maxBytes }) : bytes,
+    );
   }
 
   /** @throws MissingRouteError, or an error for `requestProblem` */
@@ -150,14 +146,14 @@ export class MonitorClient {
 
   async #open(url: string, signal: AbortSignal, options: LinesOptions): Promise<Readable> {
     const { timeoutMs, keepAlive = true, isForClient } = options;
-    const deadline = new Deadline((ms) => new Error(`no answer within ${ms} ms`));
+    using deadline = new Deadline((ms) => new Error(`no answer within ${ms} ms`));
     deadline.start(timeoutMs);
     const { headers, body } = await this.#get(this.#pools[isForClient ? 'forClients' : 'own'].for(url), url, {
       headers: this.#headers,
       bodyTimeoutMs: timeoutMs,
       keepAlive,
       signal: AbortSignal.any([signal, deadline.signal]),
-    }).finally(() => deadline.release());
+    });
     if (headers['content-encoding'] !== 'gzip') return body;
     const gunzip = createGunzip();
     body.on('error', (error) => gunzip.destroy(error));

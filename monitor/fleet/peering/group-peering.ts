@@ -1,7 +1,7 @@
 import type { AssignedGroup } from '../../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import { type Log, LogThrottle } from '../../../common/log.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import { isSiteUrl, siteOfGroup } from '../../../common/sites/site-names.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
@@ -223,7 +223,7 @@ export class GroupPeering {
     const monitor = addresses?.isFollowed(name) ? name : undefined;
     const fetch = (request: Partial<ReportRequest>): Promise<ReportOutcome> =>
       fetchReport(links.client, url, request, { cdn: verdicts.known.config.cdn, site, monitor }, timeoutMs);
-    const record = getOrCreate(this.#members, name, (): MemberRecord => ({}));
+    const record = this.#members.getOrInsertComputed(name, (): MemberRecord => ({}));
     // An older monitor logs each request, so it only ever gets this short one.
     const test = record.report || site !== undefined ? null : await fetch({ isWhole: false });
     if (test?.kind === 'failure') return test;
@@ -285,7 +285,7 @@ export class GroupPeering {
     // The balancer of a dead site responds with 503 too.
     if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(result.url))
       verdicts.run({ kind: 'starting', group });
-    const record = getOrCreate(this.#members, member, (): MemberRecord => ({}));
+    const record = this.#members.getOrInsertComputed(member, (): MemberRecord => ({}));
     const hasChanged = (record.contact?.error === null) !== (error === null);
     const since = sinceAfter(record.contact?.since ?? null, hasChanged, endMs);
     record.contact = { error, since, loss: lossIn(polled.outcome) };

@@ -1,5 +1,4 @@
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
@@ -227,7 +226,7 @@ export class GroupPoller {
     const connect = (): PeerConnection => new PeerConnection(url, userAgent, options, MAX_IDLE_INTERVALS);
     const fetchVerdicts = (): void => {
       if (target.kind === 'member' || polled.isClosed) done(null);
-      else getOrCreate(connections, url, connect).fetch(done);
+      else connections.getOrInsertComputed(url, connect).fetch(done);
     };
     if (fetchReport === undefined || links.missing.isPaused(member.url, OBSERVATIONS_ROUTE)) {
       fetchVerdicts();

@@ -1,5 +1,5 @@
 import type { GroupName } from '../../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 
 /** The second one is for the time until the failure of the first is noticed. */
 const RELAYS = 2;
@@ -20,7 +20,9 @@ export class Relays {
   /** Records which of the groups that `via` was asked for respond to it. */
   record(via: GroupName, asked: readonly GroupName[], reached: readonly string[]): void {
     for (const group of asked)
-      getOrCreate(this.#byGroup, group, () => new Set())[reached.includes(group) ? 'add' : 'delete'](via);
+      this.#byGroup
+        .getOrInsertComputed(group, () => new Set())
+        [reached.includes(group) ? 'add' : 'delete'](via);
   }
 
   /** Forgets the groups that have left the CDN. */

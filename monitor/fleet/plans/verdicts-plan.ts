@@ -1,6 +1,5 @@
 import type { GroupMember } from '../../../common/assignment/document.ts';
 import { type CacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { usesNetwork } from '../../../common/snapshot/cache-probes.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type CachePlan, missingFamily } from '../../pipeline/cache-plan.ts';
@@ -37,7 +36,7 @@ export function planVerdicts(
   const shared = new Map<string, CachePolling>();
   const pollingOf = ({ timeoutMs, probes }: PollTarget): CachePolling => {
     const families = probes.map(({ family }) => family);
-    return getOrCreate(shared, `${timeoutMs} ${families}`, () => ({ timeoutMs, families }));
+    return shared.getOrInsertComputed(`${timeoutMs} ${families}`, () => ({ timeoutMs, families }));
   };
   const online = planTargets(monitoring, settings.cachePollingProtocol, ['ONLINE']).targets;
   const onlineCaches = online.slice(0, MAX_ONLINE_CACHES).flatMap((target) => {

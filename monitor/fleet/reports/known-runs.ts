@@ -1,7 +1,7 @@
 /** Members that share a cachegroup have long lists of runs. A report repeats only the hash of a list that its reader has. */
 
 import { createHash } from 'node:crypto';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import { MAX_KNOWN_RUNS } from '../../api/observations-route.ts';
 import type { Runs } from '../verdicts/runs.ts';
 import type { Report, SummaryRow } from './report-format.ts';
@@ -12,7 +12,9 @@ const MIN_LENGTH = 16;
 const hashes = new WeakMap<Runs, string>();
 
 const hashOf = (runs: Runs): string =>
-  getOrCreate(hashes, runs, () => createHash('sha256').update(runs.join()).digest('base64url').slice(0, 16));
+  hashes.getOrInsertComputed(runs, () =>
+    createHash('sha256').update(runs.join()).digest('base64url').slice(0, 16),
+  );
 
 /** @param known the hashes in the request. Without them, the reader gets none either. */
 export function summaryRow([family, observation, runs]: SummaryRow, known?: readonly string[]): SummaryRow {

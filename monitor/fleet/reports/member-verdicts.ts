@@ -1,7 +1,7 @@
 /** Carries the verdicts of `/publish/CrStates?raw` in the reports between members, so that they need one exchange. */
 
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import { DOWN, type Verdict } from '../../health/verdict.ts';
@@ -65,7 +65,7 @@ export class OwnVerdicts {
     const indexes = new Map<Verdict, number[]>();
     for (const { monitored, verdict } of this.#states) {
       const cache = caches.get(monitored.name);
-      if (cache !== undefined) getOrCreate(indexes, verdict ?? DOWN, () => []).push(cache.index);
+      if (cache !== undefined) indexes.getOrInsertComputed(verdict ?? DOWN, () => []).push(cache.index);
     }
     return Array.from(indexes, ([verdict, some]) => [verdictRow(verdict), toRuns(some)]);
   }
@@ -80,7 +80,7 @@ export class MemberVerdicts {
   }
 
   /** Returns what `?raw` would have answered, or null if the report does not say. Its runs must refer to `layout`. */
-  read(member: MonitorName, { own, timeMs }: Report, layout: Layout): PeerAnswer | null {
+  read(member: MonitorName, { own }: Report, layout: Layout): PeerAnswer | null {
     if (own?.verdicts !== undefined) {
       const caches = new Map<CacheName, PeerVerdict>();
       for (const [row, runs] of own.verdicts) {

@@ -1,7 +1,6 @@
 /** Writes what this monitor knows into a report. */
 
 import { cacheName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { FLAGS } from '../../api/observations-route.ts';
 import { HEALTHY } from '../../health/cause.ts';
@@ -66,8 +65,7 @@ export class ReportWriter {
     this.#known = known;
     this.#request = request;
     this.#groups = new Set([self.group, ...request.relay]);
-    const isSent = (one: Observer): boolean =>
-      this.#groups.has(one.group) || this.#isAsking(one);
+    const isSent = (one: Observer): boolean => this.#groups.has(one.group) || this.#isAsking(one);
     const others = roster.observers.filter(
       (one) => one !== self && known.nowMs - one.heardMs <= FORGET_MS && isSent(one),
     );
@@ -133,7 +131,7 @@ export class ReportWriter {
   }
 
   #add(address: Address): void {
-    const { isWhole, cursor } = this.#request;
+    const { isWhole, cursor, site } = this.#request;
     const { cache, observations, decision } = address;
     const isChanged =
       this.#asked.has(cache) ||
@@ -145,7 +143,10 @@ export class ReportWriter {
     const isEvent = isChanged && (address.eventMs >= cursor || this.#asked.has(cache));
     const isQuiet = !isEvent && observations.every(hasNoBadNews);
     const sent: ObservationRow[] = [];
-    for (const one of observations) {
+    // A site with another snapshot cannot read summaries, so it gets one routine row per group.
+    const isThinned =
+      !isChanged && site !== undefined && !this.#hasSummaries && observations.every(isRoutine);
+    for (const one of isThinned ? latestOfEachGroup(observations) : observations) {
       const form = this.#formOf(one, cache, isChanged, isQuiet);
       const shown = form === null ? null : forReport(one, address);
       if (form === 'summary') this.#summarize(address, one);
@@ -187,7 +188,7 @@ export class ReportWriter {
 
   /** Returns the summary that a poll belongs to, and makes it no newer than that poll. */
   #summaryFor(family: Family, one: Observation, round: number): Summary {
-    const summaries = getOrCreate(this.#summaries, one.observer, noSummaries);
+    const summaries = this.#summaries.getOrInsertComputed(one.observer, noSummaries);
     for (const summary of summaries) {
       if (summary.family !== family || summary.round !== round || !isAlike(summary.oldest, one)) continue;
       summary.sequence = Math.min(summary.sequence, one.sequence);
@@ -220,7 +221,7 @@ export class ReportWriter {
 
   #addVerdict(verdict: Verdict): number {
     const row = verdictRow(verdict);
-    const { index } = getOrCreate(this.#verdicts, JSON.stringify(row), () => ({
+    const { index } = this.#verdicts.getOrInsertComputed(JSON.stringify(row), () => ({
       row,
       index: this.#verdicts.size,
     }));
@@ -231,7 +232,7 @@ export class ReportWriter {
   /** A last state may be from a monitor that the reader has not asked about. */
   #indexOf(monitor: Observer): number {
     if (monitor.heardMs < this.#known.nowMs - FORGET_MS) return 0;
-    return getOrCreate(this.#monitors, monitor, () => this.#monitors.size);
+    return this.#monitors.getOrInsertComputed(monitor, () => this.#monitors.size);
   }
 
   #monitorRows(): MonitorRow[] {
@@ -284,6 +285,11 @@ export class ReportWriter {
 const noSummaries = (): Summary[] => [];
 
 const hasNoBadNews = ({ result, sinceMs }: Observation): boolean => result === 'healthy' && sinceMs === null;
+
+const latestOfEachGroup = (all: readonly Observation[]): readonly Observation[] =>
+  all.filter(
+    (one) => !all.some(({ observer, atMs }) => observer.group === one.observer.group && atMs > one.atMs),
+  );
 
 /** Returns true for a finding that a new poller cannot repeat with its first poll. */
 function outlastsPoller({ result, verdict }: Observation): boolean {

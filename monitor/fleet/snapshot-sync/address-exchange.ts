@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { bareName } from '../../../common/final-dot.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import type { AddressState } from '../../api/snapshot-state-route.ts';
 import type { AddressBook, AddressTable } from '../../pipeline/names/address-book.ts';
 import { areSame, firstOfEachFamily, type Sighting } from '../../pipeline/names/addresses.ts';
@@ -114,7 +114,7 @@ export class AddressExchange {
     const [before, elsewhere] = [this.#elsewhere, new Map<string, Set<string>>()];
     for (const { name, monitorsElsewhere } of this.#book.disputed)
       for (const monitor of monitorsElsewhere)
-        getOrCreate(elsewhere, monitor, () => new Set()).add(bareName(name));
+        elsewhere.getOrInsertComputed(monitor, () => new Set()).add(bareName(name));
     this.#elsewhere = elsewhere;
     return !isDeepStrictEqual(before, elsewhere);
   }
@@ -131,7 +131,7 @@ export class AddressExchange {
   /** Keyed by bare name. A monitor's list says more than its table. */
   #sightings(): ReadonlyMap<string, readonly Sighting[]> {
     const sightings = new Map<string, Sighting[]>();
-    const seenFor = (name: string): Sighting[] => getOrCreate(sightings, name, () => []);
+    const seenFor = (name: string): Sighting[] => sightings.getOrInsertComputed(name, () => []);
     for (const [monitor, { names }] of this.#lists)
       for (const [name, addresses, isAbsolute, working] of monitor === this.#self ? [] : names)
         seenFor(name).push({ monitor, addresses: firstOfEachFamily(addresses), isAbsolute, working });

@@ -1,6 +1,6 @@
 import { bareName } from '../../../common/final-dot.ts';
 import type { CacheName } from '../../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import { endpointOf, type Servers } from '../../../common/snapshot/cache-identity.ts';
 import { parseServerStatus } from '../../../common/snapshot/monitoring.ts';
 import type { FileInUse, SnapshotState } from '../../api/snapshot-state-route.ts';
@@ -80,7 +80,10 @@ export class FileCopies {
       const server = this.#own?.servers.get(name);
       return server !== undefined && bareEndpoint(endpointOf(server)) !== bareEndpoint(endpoint);
     };
-    return getOrCreate(this.#moved, id, () => new Set(endpoints.filter(differs).map(([name]) => name)));
+    return this.#moved.getOrInsertComputed(
+      id,
+      () => new Set(endpoints.filter(differs).map(([name]) => name)),
+    );
   }
 
   /** Returns the ID of a copy among these whose endpoints are still unknown. */

@@ -45,6 +45,8 @@ export interface SnapshotSyncOptions extends Pick<MovesOptions, 'states' | 'poll
   readonly log: Log;
   readonly trySample: TrySample;
   readonly awaitsAssignment: () => boolean;
+  /** Returns the date of a newer snapshot that a report has named. It may be from a group that is out of reach. */
+  readonly reportedDateMs: () => number | undefined;
   /** Asks Traffic Ops early. */
   readonly fetchSnapshot: () => void;
   /** Called when `follow` has another result. */
@@ -178,7 +180,8 @@ export class SnapshotSync implements OtherSnapshots {
 
   /** As in `TrafficOpsFeedOptions`. */
   isReleased(id: string): boolean {
-    return id === this.id || this.#contacts.current.some(({ state }) => state?.id === id);
+    const isReported = this.#options.reportedDateMs() === 1000 * dateOfId(id);
+    return isReported || id === this.id || this.#contacts.current.some(({ state }) => state?.id === id);
   }
 
   /** One monitor for each other copy of the CDN file, if copies keep differing. */

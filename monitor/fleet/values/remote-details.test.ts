@@ -92,7 +92,7 @@ it('a response that stalls is given up', async (t) => {
 });
 
 for (const [body, problem] of [
-  ['<html>', /too old/],
+  ['<html>', /does not share them/],
   ['null', /not an object/],
   [bodyAt(NOW_MS).replace('"kbps":2', '"kbps":{}'), /kbps is not a number/],
   [bodyAt(NOW_MS).replace('"cdn":"cdn"', '"cdn":"other"'), /of CDN "other"/],

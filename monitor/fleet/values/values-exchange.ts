@@ -1,7 +1,7 @@
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import type { CacheName, GroupName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import { groupOfSite } from '../../../common/sites/site-names.ts';
 import { VALUES_ROUTE } from '../../api/paths.ts';
 import { hasOwnVerdict } from '../../health/cache-state.ts';
@@ -111,7 +111,7 @@ export class ValuesExchange {
     keepOnly(this.#polled, new Set(links.all));
     keepOnly(this.#failures, this.#urls);
     for (const link of links.all)
-      getOrCreate(this.#polled, link, () => ({
+      this.#polled.getOrInsertComputed(link, () => ({
         link,
         names: null,
         via: null,

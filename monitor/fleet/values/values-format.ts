@@ -2,7 +2,6 @@
 
 import { createHash } from 'node:crypto';
 import { type CacheName, cacheName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { type CacheValuesDocument, cacheValues } from '../../api/monitor-routes.ts';
 import { readCopy } from '../../api/reader.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
@@ -51,7 +50,7 @@ export function writeValues(
   const origins = new Map<Origin, number>();
   const limits = rows.map(({ values }) => rounded(values.interfaceLimitKbps ?? null));
   const columns = {
-    origin: rows.map(({ origin }) => getOrCreate(origins, origin, () => origins.size)),
+    origin: rows.map(({ origin }) => origins.getOrInsertComputed(origin, () => origins.size)),
     loadAverage: rows.map(({ values }) => rounded(values.loadAverage)),
     kbps: rows.map(({ values }) => rounded(values.kbps)),
     connections: rows.map(({ values }) => rounded(values.connections)),

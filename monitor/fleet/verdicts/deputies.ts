@@ -3,7 +3,6 @@
  * docs/internals/distributed-mode.md.
  */
 
-import { getOrCreate } from '../../../common/maps.ts';
 import { stableHash } from '../../../common/strings.ts';
 import type { Address } from './address.ts';
 import { hasPoller } from './families.ts';
@@ -58,7 +57,7 @@ export class Deputies {
 
   /** Returns the earliest `silentSinceMs` in a cachegroup. Another IP family or a drained cache would make it old. */
   firstSilenceMs({ cache, path }: Address): number | null {
-    return getOrCreate(this.#silences, path, () => {
+    return this.#silences.getOrInsertComputed(path, () => {
       const addresses = this.#known.caches.inCachegroup(cache.cachegroup).flatMap((one) => one.addresses);
       const times = addresses.flatMap((one) =>
         one.path === path && one.needsDeputies ? (silentSinceMs(one) ?? []) : [],
@@ -68,7 +67,7 @@ export class Deputies {
   }
 
   #rankedFor(address: Address): readonly Observer[] {
-    return getOrCreate(this.#ranked, address.path, () => this.#rank(address));
+    return this.#ranked.getOrInsertComputed(address.path, () => this.#rank(address));
   }
 
   /** Those that reach the cachegroup come first, from as many sites and groups as possible, and the nearest of them. */

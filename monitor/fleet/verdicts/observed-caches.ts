@@ -1,5 +1,4 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { movedFamilies } from '../../../common/snapshot/cache-identity.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
@@ -59,7 +58,7 @@ export class ObservedCaches {
       this.#caches.set(cache.name, cache);
       this.awake.add(cache);
       this.notable.add(cache);
-      getOrCreate(this.#byCachegroup, cache.cachegroup, () => []).push(cache);
+      this.#byCachegroup.getOrInsertComputed(cache.cachegroup, () => []).push(cache);
     }
     this.layout = new Layout(this.#byCachegroup.values());
     for (const address of this.doubts)

@@ -1,4 +1,3 @@
-import { getOrCreate } from '../../../common/maps.ts';
 import type { Address } from './address.ts';
 import type { Records } from './records.ts';
 import { NEVER } from './timing.ts';
@@ -70,7 +69,7 @@ export function interleaved(addresses: readonly Address[], limit: number): reado
   const counts = new Map<string, { count: number }>();
   const ranked = addresses.map((address) => ({
     address,
-    rank: getOrCreate(counts, address.path, () => ({ count: 0 })).count++,
+    rank: counts.getOrInsertComputed(address.path, () => ({ count: 0 })).count++,
   }));
   return ranked
     .sort((a, b) => a.rank - b.rank)

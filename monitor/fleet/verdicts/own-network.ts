@@ -1,7 +1,7 @@
 /** See "The own network" in docs/internals/distributed-mode.md. */
 
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { reachedCache } from '../../pipeline/poll-review.ts';
 import { CatchUp } from './catch-up.ts';
@@ -247,7 +247,7 @@ export class OwnNetwork {
   }
 
   #recordOf(cachegroup: CachegroupName): Cachegroup {
-    return getOrCreate(this.#cachegroups, cachegroup, () => ({
+    return this.#cachegroups.getOrInsertComputed(cachegroup, () => ({
       fastestPolls: new RecentMinimum(),
       responses: new Moments(),
       steadyMs: NEVER,

@@ -1,5 +1,5 @@
 import { type CachegroupName, cachegroupName, type GroupName } from '../../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { Observer, Path } from './roster-rows.ts';
 import { HOP_MS, MAX_DELAY_MS, NEVER } from './timing.ts';
@@ -38,8 +38,8 @@ export class Paths {
     paths.set(key, { answeredMs, failingMs, probeMs: (isCurrent && news.probeMs) || known.probeMs });
     this.#noteAnswer(observer, key, answeredMs);
     if (known !== NO_PATH && (failingMs === null) === (known.failingMs === null)) return;
-    getOrCreate(this.#changes, key, () => new Set()).add(observer);
-    if (failingMs !== null) getOrCreate(this.#failing, key, () => new Set()).add(observer);
+    this.#changes.getOrInsertComputed(key, () => new Set()).add(observer);
+    if (failingMs !== null) this.#failing.getOrInsertComputed(key, () => new Set()).add(observer);
     else this.#endFailure(observer, key);
   }
 

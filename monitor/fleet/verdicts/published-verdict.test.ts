@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { cachegroupName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import type { Findings } from '../../health/cause.ts';
 import { described, isEjection } from '../../health/findings.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
@@ -31,9 +32,14 @@ const LOAD = 'loadavg too high (30.00 > 25.00)';
 const FULL = 'REPORTED - available; eth0: maximum bandwidth exceeded';
 const TEXTS = { healthy: 'REPORTED - available', unhealthy: `REPORTED - ${LOAD}`, failed: 'timed out' };
 
-function poll(observer: Observer, result: Observation['result'], text = TEXTS[result]): Observation {
+function poll(
+  observer: Observer,
+  result: Observation['result'],
+  text = TEXTS[result],
+  findings?: Findings,
+): Observation {
   const isAvailable = result === 'healthy';
-  const cause = parseStatusText(text);
+  const cause = findings ? described(text, findings) : parseStatusText(text);
   return {
     ...{ observer, result, verdict: { ...DOWN, isAvailable, ipv4Available: isAvailable, cause } },
     ...{ isScheduled: true, isConfirmed: true, atMs: NOW, sinceMs: isAvailable ? null : NOW },
@@ -162,7 +168,7 @@ describe('the published status', () => {
     ],
     [
       'a failing exporter, with the error for which a minimum may keep the cache',
-      [failed, opinion(b0, 'failed', `${UNMEASURED}EOF`)],
+      [failed, opinion(b0, 'failed', `${UNMEASURED}EOF`, { overload: 'unmeasured' })],
       OVERDUE,
       false,
       `REPORTED - down from a, b: ${UNMEASURED}EOF`,
@@ -244,7 +250,11 @@ describe('a cache with both IP families', () => {
   const overloaded = poll(a0, 'unhealthy');
   const ejection =
     'share of 5xx too high (30 % > 10 %, cachegroup 1 %); held until 10:00:00 UTC, first ejection';
-  const ejected = poll(a0, 'unhealthy', `REPORTED - ${ejection}`);
+  const errors = { share: 0.3, limitPercent: 10, typicalShare: 0.01 };
+  const ejected = poll(a0, 'unhealthy', `REPORTED - ${ejection}`, {
+    hold: { errors, count: 1, firstMs: NOW, untilMs: NOW },
+  });
+  const overloadedOn = (family: Family): Findings => ({ overload: 'limit', overloadedOn: [family] });
 
   it('is up if either is, with the text of the latest poll', () => {
     const flags = [over(earlier(up), failed), over(failed, earlier(up))].map(({ cause, ...rest }) => rest);
@@ -265,7 +275,12 @@ describe('a cache with both IP families', () => {
     ));
 
   it('shows the newer of two overloads', () => {
-    const newer = poll(a0, 'unhealthy', 'REPORTED - loadavg too high (40.00 > 25.00); overloaded on IPv6');
+    const newer = poll(
+      a0,
+      'unhealthy',
+      'REPORTED - loadavg too high (40.00 > 25.00); overloaded on IPv6',
+      overloadedOn('ipv6'),
+    );
     assert.match(
       over(earlier(overloaded), newer, withMinimum).text,
       /40\.00.*; overloaded on IPv4 and IPv6$/,
@@ -274,7 +289,10 @@ describe('a cache with both IP families', () => {
 
   it('names no overload that has ended since the latest poll saw it', () => {
     const text = `${TEXTS.unhealthy}; overloaded on IPv4`;
-    const [passed, dead] = [poll(a1, 'healthy', text), poll(a1, 'unhealthy', text)];
+    const [passed, dead] = [
+      poll(a1, 'healthy', text, overloadedOn('ipv4')),
+      poll(a1, 'unhealthy', text, overloadedOn('ipv4')),
+    ];
     assert.equal(over(earlier(up), passed, withMinimum).text, TEXTS.healthy);
     assert.doesNotMatch(over(earlier(failed), dead, withMinimum).text, /overloaded|available/);
   });

@@ -1,6 +1,5 @@
 /** See "A resting cache" in docs/internals/architecture.md. */
 
-import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { SharedTimes } from '../../health/cache-inputs.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
@@ -88,7 +87,7 @@ export class RestingCaches {
   receive(family: Family, observation: Observation, runs: Runs, taken: Set<ReceivedSummary>): Renewal {
     const { config, caches } = this.#known;
     const { layout } = caches;
-    const summaries = getOrCreate(this.#received, observation.observer, () => []);
+    const summaries = this.#received.getOrInsertComputed(observation.observer, () => []);
     const known = summaries.find((one) => one.family === family && isAlike(one.oldest, observation));
     if (known === undefined && fitsSummary(observation)) {
       const summary = new ReceivedSummary(family, observation, config.longestTimeoutMs);

@@ -1,5 +1,5 @@
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import type { RecentMinimum } from '../../../common/recent-minimum.ts';
 import type { Pace } from './pace.ts';
 import {
@@ -74,8 +74,12 @@ export class Roster {
     for (const [group, { members }] of groups) {
       // A site that is not running yet must take nothing away, so its silence does not restart with this process.
       const silentForMs = config.sites.others.has(group) ? Number.POSITIVE_INFINITY : 0;
-      const row = getOrCreate(this.#groups, group, () => Object.assign(new GroupRow(), { silentForMs }));
-      row.members = members.map((name) => getOrCreate(this.#members, name, () => new MemberRow(nowMs)));
+      const row = this.#groups.getOrInsertComputed(group, () =>
+        Object.assign(new GroupRow(), { silentForMs }),
+      );
+      row.members = members.map((name) =>
+        this.#members.getOrInsertComputed(name, () => new MemberRow(nowMs)),
+      );
     }
     const gone = this.observers.filter(
       ({ group, heardMs }) => !groups.has(group) || nowMs - heardMs > FORGET_MS,
@@ -86,7 +90,7 @@ export class Roster {
 
   /** Returns a monitor, and adds it if it is new. */
   register(id: MonitorId): Observer {
-    return getOrCreate(this.#observers, keyOf(id), () => newObserver(id));
+    return this.#observers.getOrInsertComputed(keyOf(id), () => newObserver(id));
   }
 
   /** Adds a monitor's news, which may be older than what is known. */

@@ -40,9 +40,9 @@ const sizes = new WeakMap<Runs, number>();
 
 /** Returns the number of caches. A list is counted only once. */
 export function sizeOf(runs: Runs): number {
-  const size = sizes.get(runs) ?? runs.reduce((sum, count, at) => (at % 2 === 1 ? sum + count : sum), 0);
-  sizes.set(runs, size);
-  return size;
+  return sizes.getOrInsertComputed(runs, () =>
+    runs.reduce((sum, count, at) => (at % 2 === 1 ? sum + count : sum), 0),
+  );
 }
 
 /** A set whose `runs` stay the same object while it has the same members, even if they have left and come back. */

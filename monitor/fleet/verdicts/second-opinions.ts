@@ -1,4 +1,3 @@
-import { getOrCreate } from '../../../common/maps.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import { isProtected, levelOf } from '../../health/damping.ts';
 import { isUpOver } from '../../health/family-events.ts';
@@ -127,7 +126,7 @@ export class SecondOpinions {
       isScheduled && findingsOf(verdict.cause).isTooSlow === true;
     if (durationMs > limitMs && observations.some(isTooSlow))
       return { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` };
-    const streak = getOrCreate(this.#slowPolls, address, () => new Streak());
+    const streak = this.#slowPolls.getOrInsertComputed(address, () => new Streak());
     const lenient = unlessSlowOnce(streak, cache.state.monitored, evaluation);
     // One slow answer is enough if it confirms that of another monitor.
     if (!isAnswering(address) && observations.some(isSlow)) return evaluation;
@@ -143,7 +142,7 @@ export class SecondOpinions {
     if (!isProtected(monitored) || verdict === null) return true;
     const cause = checkPoll(monitored, evaluation);
     const [from, to] = [levelOver(verdict, address.family, monitored), levelOf(cause)];
-    const streak = getOrCreate(this.#streaks, address, () => new Streak());
+    const streak = this.#streaks.getOrInsertComputed(address, () => new Streak());
     const isEnough = streak.counts(from, to, monitored.protection);
     // An answer from an earlier incident may not have expired yet.
     const keepsCacheUp = isAnswering(address) && (address.own?.atMs ?? NEVER) >= incidentMs(address);

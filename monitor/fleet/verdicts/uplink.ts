@@ -2,7 +2,7 @@
 
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
 import { LastingMinimum } from '../../../common/lasting-minimum.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { FAMILIES } from './families.ts';
 import type { PollEnd } from './messages.ts';
@@ -94,7 +94,7 @@ export class Uplink {
 
   /** Measures the distance of a cachegroup with a usable answer. */
   answered(cachegroup: CachegroupName, { handshakeMs, durationMs, endMs }: PollEnd): void {
-    const distance = getOrCreate(this.#cachegroups, cachegroup, newDistance);
+    const distance = this.#cachegroups.getOrInsertComputed(cachegroup, newDistance);
     distance.answers.add(endMs, durationMs);
     distance.failed = null;
     if (handshakeMs === undefined) return;

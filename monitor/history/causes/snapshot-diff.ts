@@ -1,5 +1,4 @@
 /** Describes what a snapshot changes. Time is linear in the size of the CDN, and the output is bounded. */
-import { getOrCreate } from '../../../common/maps.ts';
 import { plural } from '../../../common/message-text.ts';
 import type {
   CacheServer,
@@ -159,7 +158,9 @@ function editsOf<Thing>(
     for (const setting of Object.keys({ ...was, ...is })) {
       if (was[setting] === is[setting]) continue;
       const change = changeText(setting, was[setting], is[setting]);
-      getOrCreate(edits, setting + change, (): Edit => ({ setting, change, names: [] })).names.push(name);
+      edits
+        .getOrInsertComputed(setting + change, (): Edit => ({ setting, change, names: [] }))
+        .names.push(name);
     }
   }
   return [...edits.values()];
@@ -280,8 +281,8 @@ function reassignments(before: MonitoringConfig, after: MonitoringConfig): Edit[
   const names: string[] = [];
   for (const { name, deliveryServices: is } of after.caches.values()) {
     const was = before.caches.get(name)?.deliveryServices ?? is;
-    const known = getOrCreate(compared, was, () => new Map<List, boolean>());
-    if (!getOrCreate(known, is, () => isSame(was, is))) names.push(name);
+    const known = compared.getOrInsertComputed(was, () => new Map<List, boolean>());
+    if (!known.getOrInsertComputed(is, () => isSame(was, is))) names.push(name);
   }
   return names.length === 0 ? [] : [{ setting: 'assigned delivery services', change: ' changed', names }];
 }

@@ -1,7 +1,6 @@
 /** Puts together the state of the CDN at a past moment. What the history cannot tell is unknown, and never up. */
 
 import { cacheName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { counted, plural } from '../../../common/message-text.ts';
 import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import { type Moment, type MomentRow, momentFields } from '../../api/moment-route.ts';
@@ -148,7 +147,7 @@ class Table {
   readonly #rows: (readonly unknown[])[] = [];
 
   add(name: string, server: { readonly cachegroup: string; readonly type: string }, cells: StateCells): void {
-    const cachegroup = getOrCreate(this.#cachegroups, server.cachegroup, () => this.#cachegroups.size);
+    const cachegroup = this.#cachegroups.getOrInsertComputed(server.cachegroup, () => this.#cachegroups.size);
     const row: MomentRow = { name, cachegroup, type: server.type, ...cells };
     this.#rows.push(momentFields.map((field) => row[field]));
     const { status, state, isUnconfirmed } = cells;

@@ -1,15 +1,6 @@
 import assert from 'node:assert/strict';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text as textOf } from 'node:stream/consumers';
@@ -17,6 +8,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { cachegroupName, groupName, monitorName } from '../../../common/ids.ts';
 import { recordingLog } from '../../../common/kube/testing/harness.ts';
+import { testFolder } from '../../../common/testing/folders.ts';
 import { linksOf } from '../../testing/links.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { START_MS, started, veteran, watcher } from '../testing/monitor.ts';
@@ -25,8 +17,7 @@ import { HistoryKeeper } from './keeper.ts';
 const OUTAGE = ['100 down', '130 up'];
 
 function backupIn(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'history-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   return join(folder, 'backup');
 }
 

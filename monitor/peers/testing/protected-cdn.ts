@@ -6,7 +6,6 @@ import type { HealthProtocol } from '../../config/settings.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
-import { parseStatusText } from '../../health/parse-status-text.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { NO_PROTECTION, type Protection } from '../../health/protection.ts';
 import { statusText, UNMEASURED } from '../../health/status-text.ts';
@@ -19,9 +18,10 @@ import {
   serverOf,
 } from '../../health/testing/builders.ts';
 import { DOWN } from '../../health/verdict.ts';
+import { CrStatesWriter } from '../../serve/cr-states.ts';
 import { CombinedStates } from '../combined-states.ts';
 import { ErrorOutliers } from '../error-outliers.ts';
-import type { PeerAnswer } from '../peer-answer.ts';
+import { type PeerAnswer, readPeerAnswer } from '../peer-answer.ts';
 import { PEERS, PeerStates } from '../peer-states.ts';
 
 export type Answer = 'good' | 'overloaded' | 'dead' | 'unmeasured' | 'not-available';
@@ -98,15 +98,11 @@ export class TestMonitor {
     this.outliers = new ErrorOutliers(this.states);
   }
 
-  /** Its answer to `?raw`, which has only texts, or null while it is starting. */
+  /** Its answer to `?raw`, or null while it is starting. */
   raw(nowMs: number): PeerAnswer | null {
-    const caches = this.states.sorted.map(({ monitored, verdict, lastPollMs }) => {
-      const cause = parseStatusText(statusText(verdict), nowMs);
-      return [monitored.name, { ...(verdict ?? DOWN), cause, lastPollMs }] as const;
-    });
-    return this.states.isLocalComplete
-      ? { caches: new Map(caches), deliveryServices: new Map(), stays: this.combined.stays(nowMs) }
-      : null;
+    if (!this.states.isLocalComplete) return null;
+    const view = { sorted: this.states.sorted, deliveryServices: this.combined.localServices };
+    return { ...readPeerAnswer(new CrStatesWriter(view, true).write()), stays: this.combined.stays(nowMs) };
   }
 
   hear(peer: string, answer: PeerAnswer | null, nowMs: number): void {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { bareName } from '../../../common/final-dot.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
-import { getOrCreate, keepOnly } from '../../../common/maps.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import { systemTimers, type Timers } from '../../../common/time.ts';
 import { areSame, type Sighting } from './addresses.ts';
 import { KnownName, type SavedName, type Tester } from './known-name.ts';
@@ -255,7 +255,7 @@ export class AddressBook {
   #reviewIfUnsettled(known: KnownName, isNews: boolean): void {
     if (!known.hasOffers) this.#unsettled.delete(known);
     else if (isNews || !this.#unsettled.has(known)) {
-      getOrCreate(this.#unsettled, known, () => ({
+      this.#unsettled.getOrInsertComputed(known, () => ({
         sinceMs: this.#timers.now(),
         disputedMs: this.#timers.now(),
         reviewedMs: -RETRY_MS,
@@ -311,7 +311,7 @@ export class AddressBook {
   #updateProblems(): void {
     const problems = new Map<ProblemKind, Set<KnownName>>([['ambiguous', new Set(this.#ambiguous)]]);
     const add = (kind: ProblemKind, known: KnownName) =>
-      getOrCreate(problems, kind, () => new Set()).add(known);
+      problems.getOrInsertComputed(kind, () => new Set()).add(known);
     const isLasting = (sinceMs: number): boolean => this.#timers.now() - sinceMs >= GRACE_MS;
     for (const known of this.#failing) add(known.addresses.length > 0 ? 'failing' : 'unresolved', known);
     for (const [known, { sinceMs, disputedMs, tester }] of this.#unsettled) {

@@ -5,7 +5,6 @@ import { hostname } from 'node:os';
 import { bareName } from '../../../common/final-dot.ts';
 import { isUnknownName, resolveName } from '../../../common/http/system-resolver.ts';
 import { messageOf } from '../../../common/log.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { IP_FAMILIES, type IpFamily, ofFamily } from './addresses.ts';
 
@@ -79,7 +78,7 @@ export function parseHosts(text: string): ReadonlyMap<string, readonly string[]>
   for (const line of text.split('\n')) {
     const [address = '', ...names] = line.replace(/#.*/s, '').trim().split(/\s+/);
     if (isIP(address) !== 0)
-      for (const name of names) getOrCreate(hosts, bareName(name), () => []).push(address);
+      for (const name of names) hosts.getOrInsertComputed(bareName(name), () => []).push(address);
   }
   return hosts;
 }

@@ -1,6 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { getOrCreate } from '../../../common/maps.ts';
 
 /** The bytes include headers and count after compression, without TLS. */
 export interface Traffic {
@@ -23,12 +22,12 @@ export class PeerTraffic {
   /** Counts a request and its response, if it comes from a monitor. */
   count(route: string, { headers, socket }: IncomingMessage, response: ServerResponse): void {
     if (!headers['user-agent']?.startsWith(MONITOR_AGENT)) return;
-    const traffic = getOrCreate(this.#byRoute, route, () => ({
+    const traffic = this.#byRoute.getOrInsertComputed(route, () => ({
       requests: 0,
       receivedBytes: 0,
       sentBytes: 0,
     }));
-    const counted = getOrCreate(this.#counted, socket, () => ({ read: 0, written: 0 }));
+    const counted = this.#counted.getOrInsertComputed(socket, () => ({ read: 0, written: 0 }));
     traffic.requests++;
     traffic.receivedBytes += socket.bytesRead - counted.read;
     counted.read = socket.bytesRead;

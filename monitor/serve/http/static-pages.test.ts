@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { parseSync } from 'rolldown/utils';
 import { projectFolder } from '../../../common/program-info.ts';
+import { testFolder } from '../../../common/testing/folders.ts';
 import { ask, type TestRequest } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { createApp } from './app.ts';
@@ -140,8 +140,7 @@ describe('the runbooks', () => {
 
 describe('a page in static_file_dir', () => {
   function folder(t: TestContext, files: readonly string[]): string {
-    const place = mkdtempSync(join(tmpdir(), 'page-'));
-    t.after(() => rmSync(place, { recursive: true, force: true }));
+    const place = testFolder(t);
     for (const file of files) writeFileSync(join(place, file), `this is ${file}`);
     return place;
   }

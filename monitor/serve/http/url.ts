@@ -1,5 +1,4 @@
 import type { IncomingMessage } from 'node:http';
-import { getOrCreate } from '../../../common/maps.ts';
 
 /** Returns the path and query of a request. Proxies may put scheme and host before them (RFC 9112, 3.2.2). */
 export function parseTarget({ url = '/' }: Pick<IncomingMessage, 'url'>): string {
@@ -67,7 +66,7 @@ export function parseQuery(text: string): Query {
     const key = unescaped(equals < 0 ? pair : pair.slice(0, equals));
     const value = equals < 0 ? '' : unescaped(pair.slice(equals + 1));
     if (key === null || value === null) continue;
-    getOrCreate(query, key, () => []).push(value);
+    query.getOrInsertComputed(key, () => []).push(value);
   }
   return query;
 }

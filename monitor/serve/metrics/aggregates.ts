@@ -116,8 +116,7 @@ export function cachegroupLoads(
     if (!isPolledLocally(cache) || cache.monitored.status !== 'REPORTED') continue;
     const { cachegroup } = cache.monitored.server;
     for (const { kbpsOut, maxKbps } of measure(cache, vitals)) {
-      const load = loads.get(cachegroup) ?? { demandKbps: 0, usableKbps: 0 };
-      loads.set(cachegroup, load);
+      const load = loads.getOrInsertComputed(cachegroup, () => ({ demandKbps: 0, usableKbps: 0 }));
       load.demandKbps += kbpsOut;
       if (isAvailable(cache)) load.usableKbps += maxKbps;
     }

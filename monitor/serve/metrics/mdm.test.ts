@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { testFolder } from '../../../common/testing/folders.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { MdmSender, mdmLines } from './mdm.ts';
 import type { CollectedMetric, MetricValue } from './text.ts';
@@ -87,8 +86,7 @@ interface Mdm {
 
 /** mdm listens on a stream socket. The first `broken` connections end after their first data. */
 function mdmOf(t: TestContext, broken = 0): Mdm {
-  const folder = mkdtempSync(join(tmpdir(), 'mdm-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder(t);
   const path = join(folder, 'mdm_statsd.socket');
   const received: string[][] = [];
   let connections = 0;

@@ -1,4 +1,3 @@
-import { getOrCreate } from '../../../common/maps.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { type MarksOf, roundedShare } from '../protection-marks.ts';
 import { MAX_NAMED_CACHES } from './definitions.ts';
@@ -31,7 +30,7 @@ class SeriesCounts {
   readonly #series = new Map<string, { readonly labels: MetricValue['labels']; value: number }>();
 
   add(labels: MetricValue['labels']): void {
-    getOrCreate(this.#series, Object.values(labels).join(' '), () => ({ labels, value: 0 })).value++;
+    this.#series.getOrInsertComputed(Object.values(labels).join(' '), () => ({ labels, value: 0 })).value++;
   }
 
   get values(): readonly MetricValue[] {

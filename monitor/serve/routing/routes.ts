@@ -75,8 +75,12 @@ export function createRoutes(served: Served): readonly Route[] {
   const views = crStatesViews(states, combined, served.groups, () =>
     served.snapshot()?.monitoring.isFromFile ? [] : served.snapshots.moves.newNames,
   );
-  const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
-  const rawWithFindings = crStatesBody(views.raw, true);
+  const bodiesOf = (hasFindings: boolean) => ({
+    all: crStatesBody(views.all, hasFindings),
+    raw: crStatesBody(views.raw, hasFindings),
+    local: crStatesBody(views.local, hasFindings),
+  });
+  const [plain, withFindings] = [bodiesOf(false), bodiesOf(true)];
   const statusesBody = stateBody(
     () =>
       encodeInSlices(
@@ -137,8 +141,9 @@ export function createRoutes(served: Served): readonly Route[] {
       path: '/publish/CrStates',
       isUrgent: true,
       answer: ({ query, headers = {} }) => {
+        const { all, raw, local } = FINDINGS_HEADER in headers ? withFindings : plain;
         // This monitor's own verdicts need no quorum.
-        if (query.has('raw')) return json((FINDINGS_HEADER in headers ? rawWithFindings : raw).current());
+        if (query.has('raw')) return json(raw.current());
         const problem = query.has('local') ? peering.quorumProblem() : (refusalOf(served)?.reason ?? null);
         const body = query.has('local') && served.groups !== null ? local : all;
         return problem === null ? json(body.current()) : unavailable(problem);
@@ -227,11 +232,8 @@ function snapshotBodies(boot: string) {
   const cached = <D extends object>(prepare: (document: D, etag: string) => ResponseBody) => {
     const bodies = new WeakMap<D, ResponseBody>();
     let version = 0;
-    return (document: D): ResponseBody => {
-      const body = bodies.get(document) ?? prepare(document, `W/"${boot}-${++version}"`);
-      bodies.set(document, body);
-      return body;
-    };
+    return (document: D): ResponseBody =>
+      bodies.getOrInsertComputed(document, () => prepare(document, `W/"${boot}-${++version}"`));
   };
   const crConfigBody = cached<Snapshot['crConfig']>(({ document }, etag) => documentBody(document, etag));
   const monitoringBody = cached<Snapshot['monitoring']>((config, etag) =>

@@ -1,5 +1,4 @@
 import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import type { NetworkInterface } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import {
@@ -128,7 +127,8 @@ export function filteredCacheTable(
 
 function cachegroupIndexes(caches: readonly CacheState[]): ReadonlyMap<string, number> {
   const indexes = new Map<string, number>();
-  for (const { monitored } of caches) getOrCreate(indexes, monitored.server.cachegroup, () => indexes.size);
+  for (const { monitored } of caches)
+    indexes.getOrInsertComputed(monitored.server.cachegroup, () => indexes.size);
   return indexes;
 }
 
@@ -194,7 +194,7 @@ export function* cacheIndexParts(caches: readonly CacheState[]): Generator<strin
   const lists = new Map<readonly DeliveryServiceId[], number>();
   yield '{"caches":';
   yield* arrayParts(caches, ({ monitored: { name, server, deliveryServices } }) => {
-    const services = getOrCreate(lists, deliveryServices, () => lists.size);
+    const services = lists.getOrInsertComputed(deliveryServices, () => lists.size);
     const addresses = server.interfaces.flatMap((each) => each.addresses.map(({ address }) => address));
     return { name, fqdn: server.fqdn, addresses, services } satisfies CacheIndexDocument['caches'][number];
   });

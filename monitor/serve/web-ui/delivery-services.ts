@@ -48,9 +48,9 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
   for (const state of caches) {
     const { name, status, server, deliveryServices } = state.monitored;
     // The caches of a cachegroup mostly share one list, so each list is counted once.
-    const lists = byCachegroup.get(server.cachegroup) ?? new Map<readonly DeliveryServiceId[], Count>();
-    const count = lists.get(deliveryServices) ?? { configured: 0, available: 0, unconfirmed: 0 };
-    byCachegroup.set(server.cachegroup, lists.set(deliveryServices, count));
+    const count = byCachegroup
+      .getOrInsertComputed(server.cachegroup, () => new Map())
+      .getOrInsertComputed(deliveryServices, () => ({ configured: 0, available: 0, unconfirmed: 0 }));
     count.configured++;
     if (isCacheAvailable(state)) {
       count.available++;

@@ -39,7 +39,7 @@ export function listVerdicts(
   const self = own?.from == null ? 'This monitor' : `This monitor, as reported by ${own.from}`;
   add(rowOf(self, own ? opinionIn(own) : undefined, textOf(own)));
   for (const [peer, opinion] of opinionsOn(name, reports.peers)) {
-    const known = detail.peers?.find((each) => each.name === peer);
+    const known = detail.peers.find((each) => each.name === peer);
     // The last response of a lost peer is out of date.
     add(rowOf(`peer ${peer}`, known?.isAvailable === null ? undefined : opinion, textOf(known)));
   }

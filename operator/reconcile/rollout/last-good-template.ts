@@ -10,13 +10,7 @@ import { templateHashOf } from '../../resources/names.ts';
 import { hasMonitor } from '../pod-trouble.ts';
 import { phaseOf, type StoredRollout } from '../rollout-phase.ts';
 import type { RolloutRecord, Templates } from '../rollout-record.ts';
-import {
-  absentMembers,
-  isLastGood,
-  isServing,
-  pendingRollout,
-  type RunningPods,
-} from '../running-pods.ts';
+import { absentMembers, isLastGood, isServing, pendingRollout, type RunningPods } from '../running-pods.ts';
 import {
   hasFailed,
   isGoing,

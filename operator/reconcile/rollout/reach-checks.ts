@@ -1,5 +1,4 @@
 import type { Stored } from '../../../common/kube/objects.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import type { Stall } from '../../api/v1alpha1/trafficmonitorgroup.ts';
 import type { PodObject } from '../../kube/kinds.ts';
 import type { LeaseReport } from '../../leases/lease-report.ts';
@@ -118,7 +117,7 @@ export class ReachChecks {
     const { name, uid } = group.plan;
     // A group can be deleted and created again between two reconciles.
     if (this.#checks.get(name)?.uid !== uid) this.forget(name);
-    return getOrCreate(this.#checks, name, () => ({
+    return this.#checks.getOrInsertComputed(name, () => ({
       uid,
       rollout: new ReachComparison('ReachesLess', group),
       removal: new ReachComparison('SuccessorReachesLess', group),

@@ -4,8 +4,8 @@ import { routerServiceName } from '../../../../operator/resources/names.ts';
 import { chartFolder, type Values } from '../../../chart/helm.ts';
 import { commandsOf } from '../../../documents/runners.ts';
 import { imageValues } from '../../image-name.ts';
-import { restrictedPod } from '../restricted-pod.ts';
 import type { CdnFixture } from '../cdn-fixture.ts';
+import { restrictedPod } from '../restricted-pod.ts';
 import { AdminShell } from './admin-shell.ts';
 import { changingCommands } from './command-kinds.ts';
 

@@ -4,8 +4,8 @@ import { ask } from '../../../../monitor/testing/asking.ts';
 import { freePort } from '../../../../monitor/testing/servers.ts';
 import { routerServiceName } from '../../../../operator/resources/names.ts';
 import { startCommand } from '../../../documents/shell.ts';
-import { restrictedPod } from '../restricted-pod.ts';
 import type { CdnFixture } from '../cdn-fixture.ts';
+import { restrictedPod } from '../restricted-pod.ts';
 import { AdminShell, type Placeholders } from './admin-shell.ts';
 
 /** A pod that crash-loops because its files are missing, so that some commands have a log to read. */
@@ -33,7 +33,7 @@ function placeholdersOf({ cluster, cdn }: CdnFixture, port: number): Placeholder
       MONITOR: monitor,
       NAME: 'emea',
       NAMESPACE: namespace,
-      NODE: cluster.nodes[0]?.name ?? '',
+      NODE: cluster.local.nodes[0]?.name ?? '',
       POD: crashingPod,
       RELEASE: 'tm',
       URL: cdn.trafficOps.url,
@@ -47,7 +47,7 @@ export async function runReadOnlyCommands(
   fixture: CdnFixture,
   commands: readonly string[],
 ): Promise<readonly string[]> {
-  const { admin, namespace, image } = fixture.cluster;
+  const { admin, namespace } = fixture.cluster;
   const port = await freePort();
   const adminShell = await AdminShell.open(fixture.cluster, placeholdersOf(fixture, port));
   const isForward = (command: string): boolean => command.startsWith('kubectl port-forward');

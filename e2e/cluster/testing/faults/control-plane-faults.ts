@@ -34,7 +34,11 @@ export const controlPlaneFaults: readonly Fault[] = [
   {
     name: 'etcd restarted',
     about: 'the API server refuses every write for a moment',
-    async run({ fixture: { cluster: { local: cluster } } }) {
+    async run({
+      fixture: {
+        cluster: { local: cluster },
+      },
+    }) {
       await cluster.restartEtcd();
       await sleep(5000);
       return noFailures;

@@ -4,9 +4,9 @@ import { routerServiceName } from '../../../../operator/resources/names.ts';
 import type { KubeObject } from '../../../api/rest.ts';
 import type { Values } from '../../../chart/helm.ts';
 import { imageValues } from '../../image-name.ts';
-import type { HttpGet } from '../local-cluster.ts';
 import { CdnFixture, isReady, type Pod } from '../cdn-fixture.ts';
 import { inventory } from '../inventory.ts';
+import type { HttpGet } from '../local-cluster.ts';
 import { cdnSize } from '../workload.ts';
 import { type FailingCaches, type RouterView, watchFailingCaches } from './router-view.ts';
 

@@ -32,7 +32,15 @@ export function fakeMonitor(
 ): RequestListener {
   const fields = cacheTableFields;
   const documents: Readonly<Record<string, object>> = {
-    '/api/overview': { monitor: 'tm-1', cdn: 'my-cdn', nowMs: NOW_MS, refusal: null, routers: { ageMs: null, monitor: null, addresses: { count: 0, first: [] } }, othersFailing: [], nameProblems: [] },
+    '/api/overview': {
+      monitor: 'tm-1',
+      cdn: 'my-cdn',
+      nowMs: NOW_MS,
+      refusal: null,
+      routers: { ageMs: null, monitor: null, addresses: { count: 0, first: [] } },
+      othersFailing: [],
+      nameProblems: [],
+    },
     '/api/monitor-groups': { mode: 'legacy', groups: [], handovers: [] },
     '/api/caches': {
       fields,

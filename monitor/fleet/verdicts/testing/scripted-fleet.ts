@@ -8,7 +8,6 @@ import {
   groupName,
   monitorName,
 } from '../../../../common/ids.ts';
-import { getOrCreate } from '../../../../common/maps.ts';
 import { planMonitoring } from '../../../planning/plan.ts';
 import { cacheServer, networkInterface, profile, settings, snapshotOf } from '../../../testing/configs.ts';
 import { TICK_MS } from '../timing.ts';
@@ -61,7 +60,7 @@ export class ScriptedFleet implements Script {
   }
 
   after(ms: number, action: () => void): void {
-    getOrCreate(this.#actions, this.nowMs + Math.max(1, Math.round(ms)), () => []).push(action);
+    this.#actions.getOrInsertComputed(this.nowMs + Math.max(1, Math.round(ms)), () => []).push(action);
   }
 
   pass(ms: number): this {
@@ -159,7 +158,7 @@ export class ScriptedFleet implements Script {
   }
 
   #linkOf(from: ScriptedMonitor, to: ScriptedMonitor) {
-    return getOrCreate(this.#links, `${from.name} ${to.name}`, () => ({
+    return this.#links.getOrInsertComputed(`${from.name} ${to.name}`, () => ({
       cursor: 0,
       isDue: false,
       earlyMs: 0,
