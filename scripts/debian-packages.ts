@@ -66,8 +66,7 @@ export function printMissingPackages(): void {
 }
 
 /** Returns true for root on Debian. */
-export const canInstallPackages = (): boolean =>
-  process.getuid?.() === 0 && fs.existsSync('/etc/debian_version');
+const canInstallPackages = (): boolean => process.getuid?.() === 0 && fs.existsSync('/etc/debian_version');
 
 /**
  * Installs the missing packages, without starting their services. Needs root on Debian.

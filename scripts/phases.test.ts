@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { commandsOf, runners } from '../e2e/documents/runners.ts';
-import { allParts, phases } from './phases.ts';
+import { foundFaults } from '../e2e/simulation/found-faults.ts';
+import { phases } from './phases.ts';
 import { listProjectFiles, projectRoot, readProjectFile } from './project-files.ts';
 import { slowFiles, slowTitles } from './slow-tests.ts';
 import { leftToRest, matchesAny, type Suite, shortPrograms, simulations } from './suites.ts';
@@ -10,23 +11,11 @@ import { describePlan } from './test-plan.ts';
 
 const files = listProjectFiles();
 
-const parts = phases
-  .filter(({ name }) => allParts.includes(name))
-  .map(({ name, jobs }) => ({ name, jobs: jobs('whole') }));
+const parts = phases.map(({ name, jobs }) => ({ name, jobs: jobs('whole') }));
 const jobs = parts.flatMap((part) => part.jobs);
 
 test('every part has tests', () => {
   for (const part of parts) assert.ok(part.jobs.length > 0, part.name);
-});
-
-test('every variant of a test that has an npm script belongs to a part', () => {
-  const variants = [...readProjectFile('package.json').matchAll(/"(\w+=\w+) node --test.* (\S+\.ts)"/g)];
-  assert.ok(variants.length > 0);
-  for (const [script, variable, file = ''] of variants)
-    assert.ok(
-      jobs.some((job) => job.name.startsWith(`${variable} `) && job.files.includes(file)),
-      script,
-    );
 });
 
 test('every test file belongs to a part', () => {
@@ -73,6 +62,14 @@ test('CI runs every test of a command block in the docs', () => {
   const ofBlocks = runners.filter((file) => commandsOf(file).some(({ form }) => form === 'block'));
   assert.deepEqual(
     ofBlocks.filter((file) => !inCi.includes(file)),
+    [],
+  );
+});
+
+test('CI runs a scenario for each fault that a random CDN has found', () => {
+  const texts = inCi.filter((file) => file.endsWith('.test.ts')).map(readProjectFile);
+  assert.deepEqual(
+    foundFaults.filter(([, , title]) => title !== null && !texts.some((text) => text.includes(title))),
     [],
   );
 });

@@ -15,7 +15,7 @@ export interface Phase {
   readonly isOnRequest?: true;
 }
 
-const upgradeTest = 'e2e/cluster/earlier-release.itest.ts';
+const upgradeTest = 'e2e/cluster/upgrade.itest.ts';
 
 /** Simulated time has no timeouts, and the full run takes hours on a slow machine. */
 const SIMULATION_LIMIT_MS = 5 * 3_600_000;
@@ -61,13 +61,14 @@ export const phases: readonly Phase[] = [
     jobs: eachFile('e2e/ui/**/*.itest.ts', ['e2e/ui/slow/**']),
   },
   {
+    name: 'side-by-side',
+    about: 'monitors of the last release beside current ones (needs the Git history)',
+    jobs: eachFile('e2e/releases/*.itest.ts', [], { limitMs: LONG_LIMIT_MS }),
+  },
+  {
     name: 'programs',
     about: 'whole programs, from Traffic Ops to CrStates, in legacy mode and with groups',
-    jobs: (suite) => [
-      // These take longest, so they start first.
-      ...eachFile('e2e/releases/*.itest.ts', [], { limitMs: LONG_LIMIT_MS })(suite),
-      ...eachFile('**/*.itest.ts', ['e2e/{api,chart,cluster,releases,trafficserver,ui}/**'])(suite),
-    ],
+    jobs: eachFile('**/*.itest.ts', ['e2e/{api,chart,cluster,releases,trafficserver,ui}/**']),
   },
   {
     name: 'conformance',
@@ -90,9 +91,9 @@ export const phases: readonly Phase[] = [
   },
   {
     name: 'cluster',
-    about: 'operator and monitors on three local nodes (needs root), or on the cluster in KUBECONFIG',
+    about: 'operator and monitors on three local nodes (needs root)',
     isOnRequest: true,
-    jobs: eachFile('e2e/cluster/**/*.itest.ts', process.env['EARLIER_RELEASE'] ? [] : [upgradeTest], {
+    jobs: eachFile('e2e/cluster/**/*.itest.ts', [upgradeTest], {
       limitMs: 3_600_000,
     }),
   },
@@ -100,18 +101,13 @@ export const phases: readonly Phase[] = [
     name: 'upgrade',
     about: 'the upgrade from the last release and its rollback, on three local nodes (needs root)',
     isOnRequest: true,
-    jobs: longRuns(upgradeTest, {}),
-  },
-  {
-    name: 'side-by-side',
-    about: 'monitors of the last release beside current ones',
-    jobs: eachFile('e2e/releases/*.itest.ts', [], { limitMs: LONG_LIMIT_MS }),
+    jobs: eachFile(upgradeTest, [], { limitMs: LONG_LIMIT_MS }),
   },
   {
     name: 'faults',
     about: 'the long variant of the fault test on the cluster',
     isOnRequest: true,
-    jobs: longRuns('e2e/cluster/faults.itest.ts', { FAULTS: 'full', FAULTS_WRITE: 'no' }),
+    jobs: longRun('e2e/cluster/faults.itest.ts', { FAULTS: 'full', FAULTS_WRITE: 'no' }),
   },
   {
     name: 'continents',
@@ -129,21 +125,15 @@ export const phases: readonly Phase[] = [
     name: 'hand-over',
     about: 'six monitors through five minutes of handovers and crashes',
     isOnRequest: true,
-    jobs: longRuns('e2e/distributed/six-monitors.itest.ts', { HAND_OVER_SECONDS: '300' }),
+    jobs: longRun('e2e/distributed/six-monitors.itest.ts', { HAND_OVER_SECONDS: '300' }),
   },
   {
     name: 'neighbours',
     about: 'the poll times of healthy caches beside costly caches and clients',
     isOnRequest: true,
-    jobs: longRuns('e2e/monitor/neighbours.itest.ts', { NEIGHBOURS: 'measure' }),
+    jobs: longRun('e2e/monitor/neighbours.itest.ts', { NEIGHBOURS: 'measure' }),
   },
-  { name: 'packages', about: 'deprecated: installs the Debian packages; use npm run setup', jobs: () => [] },
 ];
-
-/** The names of the phases that have tests. `npm run test:all` runs them. */
-export const allParts: readonly string[] = phases
-  .map(({ name }) => name)
-  .filter((name) => name !== 'packages');
 
 /** The job for a file on the command line, which may be the longest of all. */
 export const namedFile = (file: string): Job => testFiles(file, [file], { limitMs: SIMULATION_LIMIT_MS });
@@ -168,10 +158,9 @@ function eachFile(glob: string, except: readonly string[] = [], options: FileOpt
     );
 }
 
-/** Runs each file once with each set of environment variables. */
-function longRuns(glob: string, ...sets: readonly Readonly<Record<string, string>>[]): Phase['jobs'] {
-  const jobs = eachFile(glob, [], { limitMs: LONG_LIMIT_MS });
-  return () => sets.flatMap((variables) => jobs('whole').map((job) => withVariables(variables, job)));
+/** Runs the long variant of a file, which these environment variables select. */
+function longRun(file: string, variables: Readonly<Record<string, string>>): Phase['jobs'] {
+  return () => [withVariables(variables, testFiles(file, [file], { limitMs: LONG_LIMIT_MS }))];
 }
 
 function simulationJobs(suite: Suite): readonly Job[] {

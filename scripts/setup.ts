@@ -1,6 +1,14 @@
-/** `node scripts/setup.ts [--bench]`, as root: installs the Debian packages of the tests, or of the benchmarks. */
+/**
+ * `npm run setup`: installs the Debian packages of the tests (as root) and their other tools. With `--bench`, only the
+ * Debian packages of the benchmarks.
+ */
+import { installAllTools } from '../e2e/tools/install.ts';
 import { benchmarkPackages, debianPackages, installMissingPackages } from './debian-packages.ts';
 import { endProgramsOnInterrupt } from './run-program.ts';
 
 endProgramsOnInterrupt();
-await installMissingPackages(process.argv.includes('--bench') ? benchmarkPackages : debianPackages);
+if (process.argv.includes('--bench')) await installMissingPackages(benchmarkPackages);
+else {
+  await installMissingPackages(debianPackages);
+  await installAllTools();
+}

@@ -4,14 +4,15 @@ import { newestKubernetes } from '../e2e/tools/programs.ts';
 /** Globs of whole files. */
 export const slowFiles: readonly string[] = [
   // Tests of the test equipment.
-  'e2e/api/{control-plane,found-cluster}.itest.ts',
-  'e2e/{api,cluster/found,conformance,distributed/testing,tools}/*.test.ts',
+  'e2e/{conformance,distributed/testing}/*.test.ts',
+  'scripts/test.itest.ts',
   'sim/{cache-farm,cache-responses,simulated-cache,traffic-ops}.test.ts',
+  // Each of their faults has a scenario in CI.
+  'e2e/simulation/scenarios/found-faults.test.ts',
   // Slow tests of rarer cases.
   'e2e/api/kube-watch.itest.ts',
   'e2e/api/operator-{cdns,certificate,deletion,faults,killed,leader,nearest,outage}.itest.ts',
   'e2e/api/operator-{recreation,replacement,scale,single-monitors}.itest.ts',
-  'e2e/api/sites.itest.ts',
   'e2e/chart/{first-release,rollout,scraping,uninstall}.itest.ts',
   'e2e/distributed/values.itest.ts',
   'e2e/monitor/{credentials,neighbours}.itest.ts',

@@ -37,7 +37,7 @@ export const leftToRest: readonly string[] = [
   // These need Lua, actionlint and the Git history.
   'e2e/chart/argocd-health.test.ts',
   'scripts/release/workflows.test.ts',
-  'scripts/promises/released-lists.test.ts',
+  'scripts/promises/public-names.test.ts',
   // The certificates of sites need openssl.
   'monitor/commands/check/certificates.test.ts',
   'monitor/fleet/sites/certificate-files.test.ts',

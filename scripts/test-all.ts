@@ -4,7 +4,7 @@
  */
 import path from 'node:path';
 import { seed } from '../common/testing/full-run.ts';
-import { allParts } from './phases.ts';
+import { phases } from './phases.ts';
 import { endProgramsOnInterrupt, isInterrupted, runProgram } from './run-program.ts';
 
 /** A last resort: each job of a part has its own limit. */
@@ -30,7 +30,7 @@ async function runPart(name: string): Promise<{ readonly succeeded: boolean; rea
 
 async function main(names: readonly string[]): Promise<void> {
   const runs = [];
-  for (const name of names.length > 0 ? names : allParts) {
+  for (const name of names.length > 0 ? names : phases.map((phase) => phase.name)) {
     if (!isInterrupted()) runs.push(await runPart(name));
   }
   console.log([`\n=== summary, SEED=${seed}`, ...runs.map(({ summary }) => summary)].join('\n'));

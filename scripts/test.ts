@@ -7,7 +7,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { isFullRun, seed } from '../common/testing/full-run.ts';
 import type { SharedControlPlane } from '../e2e/api/shared-control-plane.ts';
-import { canInstallPackages, installMissingPackages, printMissingPackages } from './debian-packages.ts';
+import { printMissingPackages } from './debian-packages.ts';
 import { namedFile, phases } from './phases.ts';
 import { projectRoot } from './project-files.ts';
 import { countsOf, describeFailure, having, type JobRun, runJobs } from './run-jobs.ts';
@@ -76,6 +76,13 @@ async function startApiServer(): Promise<SharedControlPlane> {
   return startSharedControlPlane();
 }
 
+/** Builds the programs for `programFile`. Not into `dist`, which may be in use. */
+async function buildPrograms(folder: string): Promise<string> {
+  const { build } = await import('./build/build.ts');
+  await build(folder);
+  return folder;
+}
+
 function suiteOf(args: readonly string[]): Suite {
   if (args.includes('--rest')) return 'rest';
   return isFullRun || args.length > 0 ? 'whole' : 'short';
@@ -95,11 +102,6 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const chosen = phases.filter((one) => (names.length === 0 ? !one.isOnRequest : names.includes(one.name)));
   console.log(`node ${process.version}, SEED=${seed}`);
-  if (names.includes('packages')) {
-    console.log('"npm test -- packages" is deprecated; use "npm run setup"');
-    if (canInstallPackages()) await installMissingPackages();
-    printMissingPackages();
-  }
   const parts = [
     ...chosen.map((phase) => ({ ...phase, jobs: phase.jobs(suite) })),
     ...files.map((file) => ({ name: 'file', about: file, jobs: [namedFile(file)] })),
@@ -110,6 +112,8 @@ async function main(args: readonly string[]): Promise<number> {
   const timings = path.join(scratch.path, 'times');
   // Kubernetes and Helm then collect garbage less often, which saves a quarter of their CPU time.
   process.env['GOGC'] ??= '400';
+  const startsPrograms = jobs.some((job) => job.startsPrograms);
+  const built = startsPrograms ? await buildPrograms(path.join(scratch.path, 'build')) : undefined;
   const needsApiServer = parts.some(({ name }) => name === 'api' || name === 'chart');
   const server = needsApiServer ? await startApiServer() : null;
   const environment = {
@@ -118,6 +122,7 @@ async function main(args: readonly string[]): Promise<number> {
     // A retry gets the same cases, so that it cannot hide a counterexample.
     SEED: String(seed),
     TEST_TIMINGS: timings,
+    TEST_BUILD: built,
     // Tests start hundreds of programs. With this they compile the same sources once.
     NODE_COMPILE_CACHE: path.join(scratch.path, 'compiled'),
   };

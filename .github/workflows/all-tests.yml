@@ -24,13 +24,13 @@ jobs:
           - api
           - chart
           - browser
+          - side-by-side
           - programs
           - conformance
           - trafficserver
           - browser-slow
           - cluster
           - upgrade
-          - side-by-side
           - faults
           - continents
           - hand-over

@@ -36,7 +36,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-          # The upgrade test builds earlier releases.
+          # Some tests build the last release.
           fetch-depth: 0
       - name: Let root use the runner's clone
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"

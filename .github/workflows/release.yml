@@ -27,7 +27,7 @@ jobs:
       matrix:
         include:
           - { architecture: amd64, runner: ubuntu-24.04, chart: --chart }
-          # "npm run tools" has Helm only for amd64, and the chart is the same for both.
+          # The tests' tools have Helm only for amd64, and the chart is the same for both.
           - { architecture: arm64, runner: ubuntu-24.04-arm, chart: --no-chart }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
@@ -56,7 +56,7 @@ jobs:
           generate-run-shell: false
           post-cleanup: none
       - if: matrix.chart == '--chart'
-        run: npm run tools
+        run: node e2e/tools/main.ts
       - name: Check the tag, and build the release
         env:
           CHART: ${{ matrix.chart }}

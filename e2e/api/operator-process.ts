@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { programFile } from '../../common/testing/programs.ts';
 import { freePort } from '../../sim/listening.ts';
 import { BackgroundProgram } from './background-program.ts';
 
@@ -23,7 +24,7 @@ export interface OperatorProcessOptions {
   readonly monitorLeaseSeconds?: number;
 }
 
-const main = path.join(import.meta.dirname, '../../operator/main.ts');
+const main = programFile('operator/main');
 const stopGraceMs = 60_000;
 /** Long enough that no process counts as dead when a busy machine starves it for some seconds. */
 const slowMachineSeconds = 60;

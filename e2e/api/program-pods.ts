@@ -1,10 +1,11 @@
 import fs from 'node:fs';
 import path from 'node:path';
+import { programFile } from '../../common/testing/programs.ts';
 import { MonitorProcess } from '../../sim/monitor-process.ts';
 import type { ControlPlane } from './control-plane.ts';
 import type { KubeObject } from './rest.ts';
 
-const MAIN = path.join(import.meta.dirname, '../../monitor/main.ts');
+const MAIN = programFile('monitor/main');
 const PORT = 8080;
 
 /** A monitor's pod whose program runs on this machine, at its own address. */

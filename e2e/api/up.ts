@@ -1,5 +1,5 @@
 /**
- * An API server for experiments: `npm run api:up` prints a kubeconfig and runs until Ctrl-C. It has the
+ * An API server for experiments: `node e2e/api/up.ts` prints a kubeconfig and runs until Ctrl-C. It has the
  * controllers and no nodes.
  */
 import fs from 'node:fs';

@@ -2,11 +2,11 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { programFile } from '../../common/testing/programs.ts';
 import type { ControlPlane } from '../api/control-plane.ts';
 import type { KubeObject } from '../api/rest.ts';
 import { kubeconfig } from '../api/users.ts';
 
-const root = path.join(import.meta.dirname, '../..');
 const checkIntervalMs = 200;
 const programLimitMs = 300_000;
 
@@ -108,9 +108,8 @@ export class ReleasePods {
     return new Promise((resolve) => {
       execFile(
         process.execPath,
-        container.args,
+        container.args.map((arg) => (arg.endsWith('/main.ts') ? programFile(arg.replace(/\.ts$/, '')) : arg)),
         {
-          cwd: root,
           timeout: programLimitMs,
           env: { NODE_COMPILE_CACHE: this.#compileCache, ...environment, KUBECONFIG: file },
         },

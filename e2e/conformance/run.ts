@@ -1,8 +1,10 @@
 /** Compares a monitor with the recordings of the Go Traffic Monitor; see README.md. */
+
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../common/log.ts';
+import { programFile } from '../../common/testing/programs.ts';
 import { type CheckOptions, checkScenario, type ScenarioResult } from './check.ts';
 import { splitCommand } from './command-line.ts';
 import { type Options, parseOptions, usage } from './options.ts';
@@ -11,7 +13,7 @@ import { findScenarios, readScenario } from './scenario.ts';
 import { abandonWorlds } from './world.ts';
 
 const here = import.meta.dirname;
-const ownMonitor = [process.execPath, path.join(here, '../../monitor/main.ts')];
+const ownMonitor = [process.execPath, programFile('monitor/main')];
 const outputLinesShown = 25;
 
 interface ScenarioCounts {

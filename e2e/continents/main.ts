@@ -1,4 +1,4 @@
-/** `npm run e2e:continents [-- SCENARIO…]`: see "Between continents" in ../README.md. */
+/** `node e2e/continents/main.ts [SCENARIO…]`: see "Between continents" in ../README.md. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';

@@ -65,7 +65,7 @@ export const NETWORK_PROGRAMS = {
 
 /** Builds the network. It needs no cleanup, because it ends with this process's namespaces. */
 export async function createNetwork(plan = CONTINENTS): Promise<void> {
-  if (process.pid !== 1) throw new Error('not in namespaces of its own; use npm run e2e:continents');
+  if (process.pid !== 1) throw new Error('not in namespaces of its own; use node e2e/continents/main.ts');
   // Keeps the names of the sites' namespaces private.
   fs.mkdirSync('/run/netns', { recursive: true });
   await command('mount', '-t tmpfs tmpfs /run/netns');

@@ -1,4 +1,5 @@
 /** Whole monitors whose volume has an old snapshot and a fault, while the seed has a cache drained. */
+
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -6,10 +7,10 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { loadCdnFile } from '../../common/snapshot/feed/load-cdn-file.ts';
 import { writeSeed } from '../../common/snapshot/testing/write-seed.ts';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
-import { projectRoot } from '../../scripts/project-files.ts';
 
 const skip = spawnSync('unshare', ['-rm', 'true']).status !== 0 && 'needs unshare';
 
@@ -64,7 +65,7 @@ describe('a monitor follows the seed while Traffic Ops is down', { skip, concurr
         },
       });
       const wrapper = ['unshare', '-rm', 'sh', '-c', script(fault), volume];
-      const child = folder.start(t, [process.execPath, join(projectRoot, 'monitor/main.ts'), wrapper]);
+      const child = folder.start(t, [process.execPath, programFile('monitor/main'), wrapper]);
       const available = async () =>
         Object.values(await folder.states()).map(({ isAvailable }) => isAvailable);
       const failing = async () =>

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { ServerResponse } from 'node:http';
-import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ask } from '../../monitor/testing/asking.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
@@ -16,7 +16,7 @@ class Comparison {
   readonly #child: ChildProcess;
 
   constructor(t: TestContext, ...args: readonly string[]) {
-    const program = join(import.meta.dirname, '../../monitor/compare.ts');
+    const program = programFile('monitor/compare');
     this.#child = spawn(process.execPath, [program, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => {

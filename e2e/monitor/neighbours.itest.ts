@@ -1,6 +1,6 @@
 /**
  * 200 healthy caches beside costly caches and clients, with a heap of 512 MB. CI runs one cache of each kind
- * together and reports the times. `npm run test:neighbours` runs all of them, each kind alone and then all
+ * together and reports the times. `npm test -- neighbours` runs all of them, each kind alone and then all
  * together, for a minute each, and asserts the times.
  */
 import assert from 'node:assert/strict';

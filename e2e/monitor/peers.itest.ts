@@ -222,16 +222,17 @@ test('a peer gets the cause of a failure as fields, and other clients get the en
   const { name } = cdn.world.caches[0] ?? assert.fail();
   await cdn.farm.update(name, { behaviour: { kind: 'reset' } });
   await until('it is down', async () => (await isUp(first, name, '?raw')) === false);
-  const path = '/publish/CrStates?raw';
   const options = { intervalMs: 1000, timeoutMs: 60_000, keepAlive: false, accept: '*/*', maxBodyBytes: 1e6 };
-  const peer = new PeerConnection(`http://127.0.0.1:${first.folder.port}${path}`, 'tm', options, 2);
-  t.after(() => peer.close());
-  await until('the peer has the cause', async () => {
-    const outcome = await new Promise<FetchOutcome>((resolve) => peer.fetch(resolve));
-    assert.ok(outcome.kind === 'answer');
-    return /^connection (reset|closed)/.test(
-      JSON.parse(String(outcome.body)).caches[name].findings?.cause.summary,
-    );
-  });
-  assert.doesNotMatch((await first.folder.get(path)).text, /findings/);
+  for (const path of ['/publish/CrStates?raw', '/publish/CrStates?local']) {
+    const peer = new PeerConnection(`http://127.0.0.1:${first.folder.port}${path}`, 'tm', options, 2);
+    t.after(() => peer.close());
+    await until(`the peer has the cause from ${path}`, async () => {
+      const outcome = await new Promise<FetchOutcome>((resolve) => peer.fetch(resolve));
+      assert.ok(outcome.kind === 'answer');
+      return /^connection (reset|closed)/.test(
+        JSON.parse(String(outcome.body)).caches[name].findings?.cause.summary,
+      );
+    });
+    assert.doesNotMatch((await first.folder.get(path)).text, /findings/);
+  }
 });

@@ -1,12 +1,13 @@
 /** Whole monitors on a disk that is mounted read-only, and later writable. */
+
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorChild, MonitorFolder, type Program } from '../../monitor/testing/monitor-child.ts';
-import { projectRoot } from '../../scripts/project-files.ts';
 
 const skip = spawnSync('unshare', ['-rm', 'true']).status !== 0 && 'needs unshare';
 
@@ -29,7 +30,7 @@ test('a monitor starts on a read-only disk, and writes its files once it can', {
   const logs = { log_location_error: errorLog, log_location_warning: 'stdout' };
   folder.write({ monitor: logs });
   const wrapper = ['unshare', '-rm', 'sh', '-c', READ_ONLY, disk];
-  const program: Program = [process.execPath, join(projectRoot, 'monitor/main.ts'), wrapper];
+  const program: Program = [process.execPath, programFile('monitor/main'), wrapper];
   const args = ['--cdn', cdnFile, '--config', folder.config, '--data', data];
   args.push('--listen', `127.0.0.1:${folder.port}`);
 

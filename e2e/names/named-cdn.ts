@@ -1,17 +1,18 @@
 /** Three monitors, their caches and PowerDNS, all listed by name. It changes the network, so it needs namespaces. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { createServer } from 'node:http';
 import path from 'node:path';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ask } from '../../monitor/testing/asking.ts';
-import { projectRoot } from '../../scripts/project-files.ts';
 import { BackgroundProgram } from '../api/background-program.ts';
 
 export const POWER_DNS = '/usr/sbin/pdns_server';
 export const MONITORS = [1, 2, 3] as const;
-export const MAIN = path.join(projectRoot, 'monitor/main.ts');
+export const MAIN = programFile('monitor/main');
 
 const LIMIT_MS = 180_000;
 

@@ -7,7 +7,7 @@ import { readBuildInfo } from '../../common/program-info.ts';
 import { testFolder } from '../../common/testing/folders.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { commands } from '../../scripts/build/programs.ts';
-import { listProjectFiles, projectRoot } from '../../scripts/project-files.ts';
+import { listProjectFiles, projectRoot, readProjectFile } from '../../scripts/project-files.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { oldestNode, oldestNodeFolder } from '../tools/oldest-node.ts';
 
@@ -67,8 +67,27 @@ describe('the npm package', () => {
     ]);
   });
 
+  test('installs no other package, and leaves the manifest of the clone as it was', () => {
+    assert.deepEqual(
+      fs.readdirSync(path.join(folder, 'user/node_modules')).filter((name) => name[0] !== '.'),
+      ['traffic-monitor-operator'],
+    );
+    assert.equal(
+      fs.readFileSync(path.join(folder, 'clone/package.json'), 'utf8'),
+      readProjectFile('package.json'),
+    );
+  });
+
+  test('bundles only packages that an audit without the development ones sees', () => {
+    const file = path.join(folder, 'user/node_modules/traffic-monitor-operator/dist/LICENSES.packages');
+    const bundled = [...fs.readFileSync(file, 'utf8').matchAll(/(?:^|-{80}\n)(\S+) \d\S*: /g)];
+    const { packages } = JSON.parse(readProjectFile('package-lock.json'));
+    assert.ok(bundled.length > 20);
+    for (const [, name] of bundled) assert.ok(!packages[`node_modules/${name}`]?.dev, name);
+  });
+
   for (const [version, nodeFolder] of nodes) {
-    const missing = fs.existsSync(nodeFolder) ? false : `no Node.js ${version}: run "npm run tools"`;
+    const missing = fs.existsSync(nodeFolder) ? false : `no Node.js ${version}: run "npm run setup"`;
 
     describe(`on Node.js ${version}`, { skip: missing }, () => {
       for (const name of Object.keys(commands))

@@ -1,4 +1,5 @@
 /** Two groups poll Debian's nginx by a name that moves, and a protected node_exporter. Their only resolver is a file. */
+
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
@@ -7,9 +8,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { issueCertificate } from '../../common/testing/issue-certificate.ts';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ask } from '../../monitor/testing/asking.ts';
-import { projectRoot } from '../../scripts/project-files.ts';
 import { freePort } from '../../sim/listening.ts';
 import { BackgroundProgram } from '../api/background-program.ts';
 import {
@@ -20,7 +21,7 @@ import {
   recipeParameter,
 } from './cache-programs.ts';
 
-const MAIN = path.join(projectRoot, 'monitor/main.ts');
+const MAIN = programFile('monitor/main');
 const LIMIT_MS = 180_000;
 const [OLD, NEW, STEADY, MANAGEMENT] = ['127.68.4.1', '127.68.4.2', '127.68.4.3', '127.68.104.1'];
 

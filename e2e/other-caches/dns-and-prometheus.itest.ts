@@ -1,4 +1,5 @@
 /** Debian's nginx, node_exporter, PowerDNS and Prometheus on loopback, set up with the snippets of the docs. */
+
 import assert from 'node:assert/strict';
 import { Resolver } from 'node:dns/promises';
 import fs from 'node:fs';
@@ -6,9 +7,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ask } from '../../monitor/testing/asking.ts';
-import { projectRoot } from '../../scripts/project-files.ts';
 import { freePort } from '../../sim/listening.ts';
 import { BackgroundProgram } from '../api/background-program.ts';
 import { commandsOf } from '../documents/runners.ts';
@@ -120,7 +121,7 @@ describe('a CDN without Traffic Ops, as the docs describe it', { skip }, () => {
     const [command] = commandsOf('e2e/other-caches/dns-and-prometheus.itest.ts');
     const typed = (name: string) =>
       command?.text.replace('traffic-monitor', `"$NODE" "$MAIN"`).replace('~/my-cdn', name);
-    const environment = { NODE: process.execPath, MAIN: path.join(projectRoot, 'monitor/main.ts') };
+    const environment = { NODE: process.execPath, MAIN: programFile('monitor/main') };
     monitors = (['tm-1', 'tm-2'] as const).map((name) =>
       keep(startCommand(name, `${typed(name)} --listen 127.0.0.1:${ports[name]}`, { folder, environment })),
     );
@@ -207,14 +208,7 @@ describe('a CDN without Traffic Ops, as the docs describe it', { skip }, () => {
       '--listen',
       `127.0.0.1:${ports['tm-1']}`,
     ];
-    keep(
-      new BackgroundProgram(
-        'waiting',
-        process.execPath,
-        [path.join(projectRoot, 'monitor/main.ts'), ...args],
-        folder,
-      ),
-    );
+    keep(new BackgroundProgram('waiting', process.execPath, [programFile('monitor/main'), ...args], folder));
     const refusals = async (route: string): Promise<number> => {
       const metrics = await ask({ port: ports['tm-1'], path: '/metrics' }).catch(() => null);
       return Number(new RegExp(`${route}".*"503".* (\\d+)$`, 'm').exec(metrics?.text ?? '')?.[1] ?? 0);

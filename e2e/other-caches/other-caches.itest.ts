@@ -5,6 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { cachegroupName, monitorName } from '../../common/ids.ts';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { freePort } from '../../sim/listening.ts';
 import { MonitorProcess, writeMonitorFiles } from '../../sim/monitor-process.ts';
@@ -131,7 +132,7 @@ function describeSetup({ title, webServer, pollingUrl, options }: (typeof SETUPS
       const world = worldWith(TIMEOUT_MS);
       trafficOps = await SimulatedTrafficOps.start(world);
       cleanUp.defer(() => trafficOps.close());
-      const main = path.join(import.meta.dirname, '../../monitor/main.ts');
+      const main = programFile('monitor/main');
       monitor = new MonitorProcess(main, await writeMonitorFiles(folder, trafficOps, self));
       cleanUp.defer(() => monitor.stop());
       origin = `http://127.0.0.1:${port}`;

@@ -1,26 +1,25 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { argoCdPackages, type KubernetesVersion, linterPackages, packages } from './programs.ts';
+import { installOldestNode, oldestNode } from './oldest-node.ts';
+import { argoCdPackages, kubernetesVersions, linterPackages, packages } from './programs.ts';
 import { linterFolder, packageFolder, toolFolder, withLock } from './tool-cache.ts';
 
 const installTimeoutMs = 600_000;
 
 /**
- * Installs Kubernetes and the other programs of the tests with micromamba, unless they are installed already.
- * @returns the folder that has them in `bin/`
- * @throws {Error} if that fails; then nothing is installed
+ * Installs all Kubernetes versions of the tests, actionlint and the oldest Node.js that works, into a cache outside of the
+ * project. It skips those that are there already.
+ * @throws {Error} if one fails; then no part of that one is installed
  */
-export function installTools(version: KubernetesVersion): Promise<string> {
-  return install(toolFolder(version), packages[version]);
+export async function installAllTools(): Promise<void> {
+  for (const version of kubernetesVersions)
+    console.log(`Kubernetes ${version}: ${await install(toolFolder(version), packages[version])}/bin`);
+  console.log(`actionlint: ${await install(linterFolder(), linterPackages)}/bin`);
+  console.log(`Node.js ${oldestNode}: ${await installOldestNode()}`);
 }
 
-/** Installs actionlint and shellcheck in the same way. */
-export function installLinters(): Promise<string> {
-  return install(linterFolder(), linterPackages);
-}
-
-/** Installs Argo CD. Only one test needs it, so `npm run tools` leaves it out. */
+/** Installs Argo CD. Only one test needs it, so `npm run setup` leaves it out. */
 export function installArgoCd(): Promise<string> {
   return install(packageFolder('argo-cd', argoCdPackages), argoCdPackages);
 }

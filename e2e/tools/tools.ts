@@ -11,7 +11,7 @@ export type FoundTools<P extends ProgramName> =
   { readonly missing: null; readonly tools: Tools<P> } | { readonly missing: string; readonly tools: null };
 
 /**
- * Finds programs in `KUBEBUILDER_ASSETS` (newest version only), otherwise among those that `npm run tools` has
+ * Finds programs in `KUBEBUILDER_ASSETS` (newest version only), otherwise among those that `npm run setup` has
  * installed. It never installs any.
  */
 export function findTools<P extends ProgramName>(
@@ -23,7 +23,7 @@ export function findTools<P extends ProgramName>(
   if (absent.length === 0) return { missing: null, tools: Object.fromEntries(files) as Tools<P> };
   const otherWay =
     version === newestKubernetes ? ', or set KUBEBUILDER_ASSETS to a folder with these programs' : '';
-  const missing = `Kubernetes ${version}: ${absent.join(', ')} not found. Run "npm run tools"${otherWay}`;
+  const missing = `Kubernetes ${version}: ${absent.join(', ')} not found. Run "npm run setup"${otherWay}`;
   return { missing, tools: null };
 }
 

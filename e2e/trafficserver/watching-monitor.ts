@@ -3,6 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cachegroupName, monitorName } from '../../common/ids.ts';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorProcess, writeMonitorFiles } from '../../sim/monitor-process.ts';
 import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
@@ -81,7 +82,7 @@ export class WatchingMonitor {
       stat_polling: options.healthIntervalMs === undefined,
     };
     const files = await writeMonitorFiles(folder, trafficOps, self, settings);
-    const monitor = new MonitorProcess(path.join(import.meta.dirname, '../../monitor/main.ts'), files);
+    const monitor = new MonitorProcess(programFile('monitor/main'), files);
     const origin = `http://127.0.0.1:${options.monitorPort}`;
     return new WatchingMonitor(trafficOps, monitor, folder, origin, world.caches[0]?.name ?? '');
   }

@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 
-const DEMO = join(import.meta.dirname, '..', '..', 'sim', 'demo.ts');
+const DEMO = programFile('sim/demo');
 /** The last line of the demo's instructions. */
 const READY_LINE = 'Ctrl-C quits';
 const READY_WITHIN_MS = 120_000;

@@ -22,7 +22,8 @@ export const isAdminDown = (text: string): boolean => text.startsWith('ADMIN_DOW
 /** Returns the error in the status of a cache that could not be fetched, or null for any other status. */
 export const fetchErrorIn = (text: string): string | null => FETCH_ERROR.exec(text)?.[1] ?? null;
 
-const FETCH_ERROR = /^REPORTED - (id \S+ url \S+ fetch error: [^;]*)/;
+/** The groups come first if the verdict is that of a monitor with second opinions. */
+const FETCH_ERROR = /^REPORTED - (?:down from (?:[^:(]|\(site\))+: )?(id \S+ url \S+ fetch error: [^;]*)/;
 
 const VIOLATED_STAT = / ([\w.:]+) (?:too high|too low|not equal) \(/g;
 

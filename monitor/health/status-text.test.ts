@@ -4,7 +4,7 @@ import { groupName } from '../../common/ids.ts';
 import { type Cause, HEALTHY, NO_CAUSE, type PollCause } from './cause.ts';
 import { explain, receivedCause, sentFindings } from './explain.ts';
 import { findingsOf, reachedFrom } from './findings.ts';
-import { parseStatusText } from './parse-status-text.ts';
+import { fetchErrorIn, parseStatusText } from './parse-status-text.ts';
 import { statusText } from './status-text.ts';
 
 const tooHigh = (stat: string): PollCause => ({
@@ -99,6 +99,11 @@ describe('names with punctuation', () => {
           { by: 'london (site)', problem },
         ],
       });
+  });
+
+  it('do not hide the error of a failed poll', () => {
+    const error = 'id a url b fetch error: refused';
+    assert.equal(fetchErrorIn(`REPORTED - down from emea, london (site): ${error}`), error);
   });
 
   it('reach another monitor even if the text is ambiguous', () => {

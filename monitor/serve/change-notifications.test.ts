@@ -91,3 +91,21 @@ describe('verdict notifications', { concurrency: true }, () => {
     assert.equal((await ask({ port: server.port })).status, 503);
   });
 });
+
+it('news keeps a character whose bytes arrive in two chunks', async (t) => {
+  const bytes = Buffer.from('data:\nnews:"zürich"\n');
+  const middle = bytes.indexOf('ü') + 1;
+  const [hasFirstChunk, news] = [Promise.withResolvers<void>(), Promise.withResolvers()];
+  const { port } = await httpServer(t, (_, response) => {
+    response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write(bytes.subarray(0, middle));
+    void hasFirstChunk.promise.then(() => response.write(bytes.subarray(middle)));
+  });
+  let changes = 0;
+  const line = new ChangeListener({
+    ...{ client: new HttpClient(), url: `http://127.0.0.1:${port}/`, userAgent: '', onNews: news.resolve },
+    // The first call is for the opening of the stream.
+    onChange: () => ++changes === 2 && hasFirstChunk.resolve(),
+  });
+  t.after(() => line.close());
+  assert.equal(await news.promise, 'zürich');
+});

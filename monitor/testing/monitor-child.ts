@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { programFile } from '../../common/testing/programs.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { spawnMonitor } from '../../sim/monitor-process.ts';
 import type { SimulatedCdn } from '../../sim/simulated-cdn.ts';
@@ -11,8 +12,6 @@ import { freePort } from './servers.ts';
 
 /** Enough for a busy machine on which several monitors start at the same time. */
 const START_MS = 120_000;
-
-const MAIN = join(import.meta.dirname, '..', 'main.ts');
 
 /** Node.js, the file that it starts, and a command that replaces itself with them. */
 export type Program = readonly [node: string, main: string, wrapper?: readonly string[]];
@@ -33,7 +32,7 @@ export class MonitorChild {
   constructor(
     t: TestContext,
     args: readonly string[],
-    [node, main, wrapper = []]: Program = [process.execPath, MAIN],
+    [node, main, wrapper = []]: Program = [process.execPath, programFile('monitor/main')],
   ) {
     this.#child = spawnMonitor(main, args, { node, wrapper, output: 'pipe' });
     this.#child.stdout?.on('data', (chunk: Buffer) => {
@@ -132,7 +131,7 @@ export class MonitorFolder {
     writeFileSync(this.config, JSON.stringify(this.#monitor));
   }
 
-  /** Starts the monitor, by default from the sources. */
+  /** Starts the monitor. */
   start(t: TestContext, program?: Program): MonitorChild {
     return new MonitorChild(t, ['--opsCfg', this.opsCfg, '--config', this.config], program);
   }

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { load } from 'js-yaml';
 import { linterFolder } from '../../e2e/tools/tool-cache.ts';
 import { basePackages } from '../image-base.ts';
-import { allParts } from '../phases.ts';
+import { phases } from '../phases.ts';
 import { projectRoot, readProjectFile } from '../project-files.ts';
 import { architectures } from './assets.ts';
 
@@ -32,7 +32,7 @@ const jobs = new Map(workflows.flatMap((workflow) => Object.entries(workflow.job
 const scriptsOf = (job: Job | undefined): string => (job?.steps ?? []).map(({ run }) => run).join('\n');
 
 const linter = (name: string): string => path.join(linterFolder(), 'bin', name);
-const skip = fs.existsSync(linterFolder()) ? false : 'actionlint not found. Run "npm run tools"';
+const skip = fs.existsSync(linterFolder()) ? false : 'actionlint not found. Run "npm run setup"';
 
 test('the workflows pass actionlint, and their scripts pass shellcheck', { skip }, () => {
   const args = ['-no-color', `-shellcheck=${linter('shellcheck')}`, '-pyflakes=', ...files];
@@ -55,7 +55,11 @@ test('only the job that publishes may write', () => {
 
 test('every part of the tests runs weekly, and before a release is published', () => {
   const file = '.github/workflows/all-tests.yml';
-  assert.deepEqual(jobs.get('part')?.strategy?.matrix.part?.toSorted(), allParts.toSorted(), file);
+  assert.deepEqual(
+    jobs.get('part')?.strategy?.matrix.part?.toSorted(),
+    phases.map(({ name }) => name).sort(),
+    file,
+  );
   assert.match(readProjectFile(file), /cron: "\d+ \d+ \* \* \d"/);
   assert.equal(jobs.get('all-tests')?.uses, `./${file}`);
   assert.ok(jobs.get('publish')?.needs?.includes('all-tests'));

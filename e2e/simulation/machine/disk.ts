@@ -34,7 +34,7 @@ export const diskPromises = {
     writeFile: async (bytes: Buffer) => write(path, bytes),
     chmod: nothing,
     sync: nothing,
-    close: nothing,
+    [Symbol.asyncDispose]: nothing,
   }),
   writeFile: async (path: string, bytes: Buffer): Promise<void> => write(path, bytes),
   utimes: async (path: string): Promise<void> => write(path, fileAt(path).bytes),

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { join } from 'node:path';
 import { it } from 'node:test';
 import { promisify } from 'node:util';
+import { programFile } from '../../../common/testing/programs.ts';
 import { httpServer, tcpServer } from '../../testing/servers.ts';
 import { fakeMonitor } from './testing/fake-monitor.ts';
 
@@ -16,7 +16,7 @@ it('the program lists 20,000 caches into a pipe, also one that closes early, and
     http_proxy: `http://127.0.0.1:${proxy.port}`,
     NODE_NO_WARNINGS: '1',
   };
-  const main = join(import.meta.dirname, '../../main.ts');
+  const main = programFile('monitor/main');
   const pipeInto = (reader: string) => {
     const command = `"$0" "$1" status --all --timeout 600 --url 127.0.0.1:${port} | ${reader}`;
     return promisify(execFile)('bash', ['--norc', '-o', 'pipefail', '-c', command, process.execPath, main], {

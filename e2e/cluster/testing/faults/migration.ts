@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
-import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { monitorName } from '../../../../common/ids.ts';
+import { programFile } from '../../../../common/testing/programs.ts';
 import type { WorldMonitor } from '../../../../sim/world-parts.ts';
 import { detectionMs } from '../workload.ts';
 import { type Fault, noFailures } from './fault.ts';
@@ -10,7 +10,7 @@ import { SingleMonitors } from './single-monitors.ts';
 import type { Stage } from './stage.ts';
 import { TrafficRouter } from './traffic-router.ts';
 
-const compareProgram = path.join(import.meta.dirname, '../../../../monitor/compare.ts');
+const compareProgram = programFile('monitor/compare');
 /** Duration of each step; in a real migration it is a day. */
 const stepMs = { short: 1500, full: 10_000 };
 

@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { type CachegroupName, type MonitorName, monitorName } from '../../../../common/ids.ts';
+import { programFile } from '../../../../common/testing/programs.ts';
 import { type Answer, ask } from '../../../../monitor/testing/asking.ts';
 import { freePort } from '../../../../sim/listening.ts';
 import { MonitorProcess, writeMonitorFiles } from '../../../../sim/monitor-process.ts';
@@ -9,7 +10,7 @@ import type { SimulatedTrafficOps } from '../../../../sim/traffic-ops.ts';
 import type { WorldMonitor } from '../../../../sim/world-parts.ts';
 import { matchPodPriority } from '../cpu-scheduling.ts';
 
-const main = path.join(import.meta.dirname, '../../../../monitor/main.ts');
+const main = programFile('monitor/main');
 const requestTimeoutMs = 2000;
 
 /**

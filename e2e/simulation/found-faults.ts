@@ -1,0 +1,111 @@
+import type { Kind } from './random-cdn.ts';
+
+/** `scenario` is part of the title of a test in CI, or null if the fault was the simulation's own. */
+type FoundFault = readonly [kind: Kind, seeds: readonly number[], scenario: string | null];
+
+/**
+ * The seeds that have found a fault, each below a comment that names it. A change to what the simulation draws gives a
+ * seed another CDN, so only the scenario guards against the fault, and the seeds run only with `FULL=yes`.
+ */
+export const foundFaults: readonly FoundFault[] = [
+  // A stall dates a refusal back, so that an answer from before the outage confirms it.
+  ['crashes', [1110138], 'a refusal that a stall has dated back is not confirmed'],
+  // A takeover drops the second opinions that are running, and a stalled monitor never retries them.
+  ['sequences', [410149], 'a dark site is down within 30 s although all monitors stall'],
+  // With `pessimistic`, a failure that was confirmed before an outage counts after it.
+  ['sequences', [410267, 740159], 'neither do its failures from before it was cut off'],
+  // A restarted stand-in serves a cache before it knows both IP families.
+  ['sequences', [410497], 'a restarted stand-in serves a cache only once it knows both'],
+  // A group waits for a regular poll beyond its uplink, and probes only a near cachegroup.
+  ['sequences', [520147, 740403], 'one group needs no regular poll beyond its uplink'],
+  // A busy deputy puts its polls off, although the failures of an older poller decide nothing.
+  ['sequences', [520261], 'so is a cache whose owner has died, if only a monitor in legacy mode'],
+  // A cut-off group counts only the silent cachegroups whose distance it has measured.
+  ['sequences', [520268, 740307], 'cut-off groups take nothing down, although firewalls'],
+  // A probe that has waited for the uplink prolongs later waits.
+  ['sequences', [630125, 740487], 'a probe that has waited for the uplink prolongs no later wait'],
+  // With `pessimistic`, the failures of a legacy monitor that do not count keep the deputies from polling.
+  ['sequences', [630432], 'a cache whose owner has died goes down, although a monitor in legacy mode'],
+  // Nothing ends a last state.
+  ['mixed', [3], 'a last state ends'],
+  // Facts are applied in the wrong order, or read from a status text.
+  ['mixed', [5], 'a status in a held-back snapshot applies on top of a snapshot'],
+  // The result of one IP family counts for the other.
+  ['mixed', [15], 'keeps a cache only over the family that answers'],
+  // A starting monitor serves verdicts too early.
+  ['mixed', [225], 'before a restarted monitor serves one from a'],
+  // A verdict returns from another monitor as evidence.
+  ['mixed', [305], 'verdict does not come back over the routes of Go'],
+  // A poll that measures less overrules the owner.
+  ['mixed', [386], 'a stand-in without rates lifts no overload'],
+  // A legacy or Go owner that loses its path takes healthy caches down in groups that reach them.
+  ['mixed', [60, 214, 216, 669], 'second opinions lift no overload when an owner in mode'],
+  // A legacy or Go member keeps a delivery service up above its limit.
+  ['mixed', [183, 325, 345], 'a member in legacy mode behind a firewall erases no traffic'],
+  // A monitor that reaches only slow, distant caches answers 503.
+  ['mixed', [540], 'keeps answering, if it reaches slow, distant ones'],
+  // Failed statistics of a firewalled legacy member replace the owner's.
+  ['mixed', [50226], 'a member in legacy mode behind a firewall erases no traffic'],
+  // A stand-in's first poll has no rate, and lifts an overload on a legacy owner.
+  ['mixed', [60192], 'a stand-in without rates lifts no overload'],
+  // A starting legacy monitor takes a cache down before it has tried the other IP family.
+  ['mixed', [60213], 'a starting monitor in legacy mode tries both IP families'],
+  // An older owner that missed the end of a maintenance keeps the cache ADMIN_DOWN; `exceptions.ts` allows that.
+  ['mixed', [1742190759], 'ADMIN_DOWN counts until that owner gets the snapshot'],
+  // The old ADMIN_DOWN of a legacy monitor decides an IP family that the owner does not poll.
+  ['mixed', [910011], 'old ADMIN_DOWN decides no IP family'],
+  // A member that restarts during a handover misses the traffic of the caches that the other members still poll.
+  ['mixed', [895085], 'only that member polls a cache'],
+  // A cache that has moved and is not running stays up, because its owner cannot confirm its own network.
+  ['mixed', [895096], 'take an unconfirmed failure after the end of a last state'],
+  // A monitor that cannot reach a moved cache serves its last state as if it were measured.
+  ['mixed', [896041], 'if no monitor reaches it, like a cache with a last known state'],
+  // The simulation expects a status from a held snapshot that lacks the cache.
+  ['mixed', [895017], null],
+  // The simulation expects a verdict from a group that sees the same as if it could not connect out.
+  ['mixed', [895066], null],
+  // A restarted owner serves a cache while one IP family awaits its second opinions.
+  ['mixed', [520146], 'so does a restarted owner that loses its path'],
+  // A dead cache moves to a new cachegroup of a dead owner, and keeps its old state.
+  ['mixed', [630016], 'goes down if its owner is dead'],
+  // A site's caches are taken over between its first response and the next tick.
+  ['mixed', [630026], 'fails over at once if it is a site that this monitor has never heard'],
+  // A cache with two IP families dies with its group, and is found late.
+  ['groups', [1041, 50188, 60097], 'with two IP families, and a monitor that has just died'],
+  // A group that is cut off becomes the stand-in for a dead site.
+  ['groups', [1742191127], 'a group that is cut off is not the stand-in for a dead one'],
+  // The failed second opinion of a monitor behind a firewall outdates another's answer.
+  ['groups', [920008], 'outlasts the failure of a deputy behind a firewall'],
+  // The simulation expects news of a cache through a monitor whose snapshot lacks it.
+  ['sites', [1742190595], null],
+  // Old statuses get the date of a snapshot that arrives between two requests.
+  ['sites', [1742190680], 'a snapshot between the two requests of a poll'],
+  // The last group of a site keeps a dead site in use, although the caches of its dead neighbour answer.
+  ['sites', [520032], 'a distant site goes down although the neighbouring group has died too'],
+  // A cut-off monitor counts a failure from before its own last answer.
+  ['sites', [630034], 'a group that is cut off just after its second opinion'],
+  // A restarting older owner is taken for silent.
+  ['outages', [93], 'answers 503 while it starts is not taken for silent'],
+  // All probes of a cachegroup go to its one cache with a firewall.
+  ['outages', [98], 'is not suspected if only one cache blocks the probes'],
+  // A last state that is a failure makes a later 403 count.
+  ['outages', [147], 'does not follow from a last state that came from a failure'],
+  // A cut-off site with most of the caches keeps answering.
+  ['outages', [257], 'and has most caches itself refuses routers only if'],
+  // With `pessimistic`, no monitor polls the dead caches of a site that cannot connect out.
+  ['outages', [896107], 'has its failing caches polled by the others'],
+  // The simulation compares the time of a death with a router that had avoided the cache already.
+  ['outages', [895052, 895101], null],
+  // The simulation expects a minimum to keep a slow cache after its neighbours have recovered.
+  ['outages', [895081, 895186], null],
+  // Behind firewalls, an owner whose caches are all dead answers 503 for good beside older monitors.
+  ['outages', [520001], 'takes its caches down, if firewalls keep it from all others'],
+  // The statuses of a newer snapshot take a renamed cache for OFFLINE.
+  ['snapshots', [367], 'a renamed cache is not taken for OFFLINE'],
+  // An owner whose caches all have a closed port cannot confirm its failures.
+  ['snapshots', [149], 'all follow a closed port that one monitor has released'],
+  // CrStates for peers keeps the former name of a cache.
+  ['snapshots', [1029], 'peers get a renamed cache under its new name'],
+  // The caches of a dead group outweigh the failed trial of its stand-in.
+  ['snapshots', [1076], 'keeps failing through the death of the group that has failed it'],
+];
