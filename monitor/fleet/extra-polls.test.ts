@@ -222,7 +222,7 @@ describe('a second opinion or a probe', { concurrency: true }, () => {
 describe('the longer timeout for large answers', () => {
   for (const [name, isFar, expected] of [
     [
-      'applies to second opinions and probes of a far cache, but not to the request of an older monitor',
+      'applies to second opinions and probes of a far cache, but not to a request to /api/second-opinion',
       true,
       [true, true, false],
     ],

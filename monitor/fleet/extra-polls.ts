@@ -205,7 +205,7 @@ export class ExtraPolls {
     const probe = target.probes.find((one) => one.family === family);
     if (probe === undefined) return `this monitor does not poll cache "${name}" over ${family}`;
     const connection = this.#singlePolls.connect(target, probe, settings, {
-      // An older monitor does not wait longer for its opinion.
+      // A request names its own timeout.
       path: purpose !== 'request' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
       keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
       idleMs: KEPT_MS,

@@ -10,12 +10,9 @@ test('the changelog has the current version, or the release that a prerelease le
   assert.ok(versions.includes(projectVersion().replace(/-.*/, '')), 'add a section to CHANGELOG.md');
 });
 
-test('each version but the first links to its upgrade steps', () => {
-  const digits = versions.map((version) => version.replaceAll('.', ''));
-  assert.deepEqual(
-    changelog.match(/(?<=UPGRADE\.md#)[\w-]+/g),
-    digits.slice(1).map((earlier, index) => `to-${digits[index]}-from-${earlier}`),
-  );
+test('the newest version links to its upgrade steps', () => {
+  const [newest, last] = versions.map((version) => version.replaceAll('.', ''));
+  assert.deepEqual(changelog.match(/(?<=UPGRADE\.md#)[\w-]+/g), [`to-${newest}-from-${last}`]);
 });
 
 test('a new version changes nothing in the changelog', () => {

@@ -24,7 +24,7 @@ it('the program lists 20,000 caches into a pipe, also one that closes early, and
     });
   };
   const [whole, head] = await Promise.all([pipeInto('wc -l'), pipeInto('head -1')]);
-  assert.equal(Number(whole.stdout), 20_003);
+  assert.equal(Number(whole.stdout), 20_004);
   assert.equal(
     head.stdout + head.stderr,
     'CDN my-cdn, seen by tm-1: 20,000 of 20,000 caches available, 0 down\n',

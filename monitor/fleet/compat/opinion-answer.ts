@@ -5,7 +5,7 @@ import { checkPoll, isGood, type PollEvaluation } from '../../health/verdict.ts'
 import type { PollResult } from '../../poll/cache-poller.ts';
 import { isNetworkFailure } from '../../poll/fetch-failure.ts';
 
-/** Returns the result of a poll that an older monitor has requested. */
+/** Returns the result of a poll for `/api/second-opinion`. */
 export function answerFor(
   monitored: MonitoredCache,
   evaluation: PollEvaluation,
