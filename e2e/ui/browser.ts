@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import type { TestContext } from 'node:test';
 import { type Browser, chromium, type Page } from 'playwright-core';
 
 /** Debian's packages. The headless shell needs half of the CPU time of the whole browser. */
@@ -26,6 +27,16 @@ export function launchBrowser(): Promise<Browser> {
     ],
   });
 }
+
+const browsers = new WeakMap<TestContext, Promise<Browser>>();
+
+/** Returns the one browser of a test, which ends with it. */
+export const browserOf = (t: TestContext): Promise<Browser> =>
+  browsers.getOrInsertComputed(t, async () => {
+    const browser = await launchBrowser();
+    t.after(() => browser.close());
+    return browser;
+  });
 
 export interface Screen {
   readonly width: number;

@@ -7,28 +7,7 @@ import { testFolder } from '../../common/testing/folders.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorChild } from '../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
-import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
-import { watchCdn } from './testing/watched-cdn.ts';
-
-test('the web UI names the monitors that have another CDN file, and the problems of host names', {
-  skip: missingBrowser ?? false,
-}, async (t) => {
-  const { folder, url } = await watchCdn(
-    t,
-    { world: { edges: 3, intervals: { health: 400 } } },
-    { stat_polling: false },
-  );
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
-  const { page } = await openPage(browser, url, desktop);
-  assert.equal(await page.locator('#notice-files').isVisible(), false);
-  assert.equal(await page.locator('#notice-names').isVisible(), false);
-  const problems = { differingFiles: ['tm-2', '<b>'], nameProblems: ['DNS has other addresses for <i>'] };
-  const json = { ...JSON.parse((await folder.get('/api/overview')).text), ...problems };
-  await page.route('**/api/overview', (route) => route.fulfill({ json }));
-  await page.locator('#notice-files', { hasText: 'differs from the copy on tm-2, <b>.' }).waitFor();
-  await page.locator('#notice-names', { hasText: 'Host names: DNS has other addresses for <i>.' }).waitFor();
-});
+import { browserOf, desktop, missingBrowser, openPage } from './browser.ts';
 
 test('a cache without an exporter shows the time of its service URL, and no load', {
   skip: missingBrowser ?? false,
@@ -44,8 +23,7 @@ test('a cache without an exporter shows the time of its service URL, and no load
   );
   const monitor = new MonitorChild(t, ['--cdn', file, '--listen', '127.0.0.1:0']);
   await until('readiness', () => monitor.stdout.includes('ready after'), 180_000);
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const url = /the web UI is at (\S+)/.exec(monitor.stdout)?.[1];
   const { page } = await openPage(browser, `${url}#caches?cache=edge-0`, desktop);
   await page

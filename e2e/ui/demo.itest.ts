@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
 import { ask } from '../../monitor/testing/asking.ts';
-import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
+import { browserOf, desktop, missingBrowser, openPage } from './browser.ts';
 import { RunningDemo } from './running-demo.ts';
 import { axeFindings } from './testing/page-checks.ts';
 
@@ -18,8 +18,7 @@ test('the demo shows three groups, one of which dies and comes back', {
     demo.kill();
     await demo.ended;
   });
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const urls = [...demo.pages.values()].flat();
   const [url = ''] = demo.pages.get('amer') ?? [];
   const { page, errors, foreignRequests } = await openPage(browser, `${url}#groups`, desktop, '.card');

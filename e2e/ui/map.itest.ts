@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { until } from '../../common/testing/waiting.ts';
-import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
+import { browserOf, desktop, missingBrowser, openPage } from './browser.ts';
 import { type FileCachegroup, watchFile } from './testing/file-cdn.ts';
 import { axeFindings, faintTexts, rows, shows } from './testing/page-checks.ts';
 import { onBothScreens } from './testing/two-groups.ts';
@@ -87,8 +87,7 @@ test('the map of a small CDN', { skip }, async (t) => {
     onMap,
   );
 
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
 
   await t.test('works by keyboard', async () => {
     const { page } = await openPage(browser, url, desktop);

@@ -9,19 +9,18 @@ import { until } from '../../common/testing/waiting.ts';
 import { MonitorChild } from '../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
 import { freePort } from '../../sim/listening.ts';
-import { launchBrowser, missingBrowser, openPage, phone } from './browser.ts';
+import { healthy } from '../../sim/simulated-cache.ts';
+import { browserOf, missingBrowser, openPage, phone } from './browser.ts';
 import { axeFindings, faintTexts, shows } from './testing/page-checks.ts';
-import { startTwoGroups } from './testing/two-groups.ts';
+import { onBothScreens, startTwoGroups } from './testing/two-groups.ts';
 
-if (missingBrowser !== null) console.log(`SKIPPED: the monitors in Groups: ${missingBrowser}`);
+if (missingBrowser !== null) console.log(`SKIPPED: the state of monitors in a browser: ${missingBrowser}`);
 
 const skip = missingBrowser ?? false;
 const { version } = JSON.parse(fs.readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
 
 async function openGroups(t: TestContext, url: string): Promise<Page> {
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
-  return (await openPage(browser, `${url}#groups`, undefined, '.card')).page;
+  return (await openPage(await browserOf(t), `${url}#groups`, undefined, '.card')).page;
 }
 
 /** Waits until a monitor's answer to routers, snapshot and version match, joined by ` | `. */
@@ -53,10 +52,12 @@ const hasCards = (page: Page, ...cards: string[]) =>
     120_000,
   );
 
-test('Groups shows which monitor is behind, or refuses routers', { skip }, async (t) => {
-  const groups = await startTwoGroups(t, { membersEach: 2, hasOwnNetwork: true });
-  const { cdn, fleet, monitorOf } = groups;
-  const page = await openGroups(t, groups.urlOf('amer'));
+test('four monitors fall behind, refuse routers and die', { skip }, async (t) => {
+  const { cdn, fleet, monitorOf, urlOf } = await startTwoGroups(t, { membersEach: 2, hasOwnNetwork: true });
+  const page = await openGroups(t, urlOf('amer'));
+  const outages = async () => JSON.parse((await monitorOf('emea').folder.get('/api/outages')).text);
+  const setAll = (behaviour: typeof healthy) =>
+    Promise.all(cdn.world.caches.map(({ name }) => cdn.farm.update(name, { behaviour })));
 
   await t.test('in a calm CDN', async () => {
     await shows(page, '#monitors-summary', /^All 4 monitors answer routers, with the same snapshot\.$/);
@@ -72,8 +73,9 @@ test('Groups shows which monitor is behind, or refuses routers', { skip }, async
     await hasCards(page, 'good: all members live', 'warn: snapshot behind');
   });
 
+  await until('the history has begun', async () => (await outages()).historyFromMs !== null);
+  await setAll({ kind: 'refused' });
   await t.test('in a total outage, no card looks well', async () => {
-    for (const { name } of cdn.world.caches) await cdn.farm.update(name, { behaviour: { kind: 'refused' } });
     await hasCards(page, 'bad: refuses routers', 'bad: refuses routers');
     await shows(page, '#monitors-summary[data-level="bad"]', 'All 4 monitors refuse routers.');
     await hasFacts(page, 'emea-1', 'refuses them: no cache has answered .* | .* | .*');
@@ -89,6 +91,48 @@ test('Groups shows which monitor is behind, or refuses routers', { skip }, async
       page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth),
     );
   });
+
+  await onBothScreens(t, 'the tiles have no verdicts, and no peer is lost', urlOf('emea'), async (page) => {
+    await shows(page, '#tile-caches[data-level="bad"]', /\? of \d+\s+no verdicts · \d+ unconfirmed/);
+    await shows(page, '#tile-services:not([data-level="good"])', /\? of \d+\s+no verdicts/);
+    await shows(page, '#peers-text', '1 of 1 peer not ready');
+    assert.doesNotMatch(
+      (await page.locator('.notices, .tiles').allInnerTexts()).join(),
+      /\blost\b(?<!none lost)|none down/,
+    );
+    await page.keyboard.press('m');
+    await page.locator('#map-dots:not(:has([data-mark="up"])) a').first().waitFor();
+  });
+
+  await until('it is ongoing', async () => {
+    const { withoutVerdicts, unknown } = await outages();
+    return withoutVerdicts.first[0]?.toMs === null && unknown.first.at(-1)?.unknownMs > 3000;
+  });
+  await setAll(healthy);
+  await fleet.untilOpen();
+  await onBothScreens(t, 'all is well again', urlOf('emea'), (page) =>
+    shows(page, '#tile-caches[data-level="good"]', 'none down'),
+  );
+  const ready = '#outages-unknown li';
+  await onBothScreens(
+    t,
+    'Outages has the total outage, with its time, its cause and its caches',
+    `${urlOf('emea')}#outages`,
+    async (page) => {
+      await shows(page, ready, /emea-0 had no verdicts for routers from .* UTC, for \d.*either all are down/);
+      await shows(page, ready, /The state of 12 caches was unknown for up to \d/);
+      await page.locator('#outages-empty', { hasText: 'No outage' }).waitFor({ state: 'detached' });
+      await page.getByRole('link', { name: 'Show events' }).first().click();
+      await shows(page, '#events-all .event', /emea-0.*no verdicts/);
+      await page.locator('#tab-caches').click();
+      await page
+        .locator('#caches-grid')
+        .getByRole('img', { name: /unknown for/ })
+        .first()
+        .waitFor();
+    },
+    { ready },
+  );
 
   await t.test('the last report of a dead monitor does not look current', async () => {
     await fleet.kill(monitorOf('emea', 1));
@@ -125,11 +169,11 @@ test('in legacy mode, Groups shows another CDN file, and a monitor that reports 
 }, async (t) => {
   const cache = await httpServer(t, (_, response) => void response.end());
   const states = JSON.stringify({ caches: { 'edge-1': { isAvailable: true } }, deliveryServices: {} });
-  const older = await httpServer(t, ({ url }, response) => {
+  const go = await httpServer(t, ({ url }, response) => {
     response.writeHead(url?.startsWith('/publish/') ? 200 : 404).end(states);
   });
   const ports = [await freePort(), await freePort()] as const;
-  const monitors = { 'tm-1': at(ports[0]), 'tm-2': at(ports[1]), 'tm-go': at(older.port) };
+  const monitors = { 'tm-1': at(ports[0]), 'tm-2': at(ports[1]), 'tm-go': at(go.port) };
   const london = { monitors, caches: { 'edge-1': at(cache.port) } };
   await Promise.all([
     startMonitor(t, 'tm-1', ports[0], { london }),

@@ -1,48 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { healthy } from '../../sim/simulated-cache.ts';
-import { launchBrowser, missingBrowser, openPage } from './browser.ts';
+import { monitorName } from '../../common/ids.ts';
+import { until } from '../../common/testing/waiting.ts';
+import { httpServer } from '../../monitor/testing/servers.ts';
+import { browserOf, missingBrowser, openPage } from './browser.ts';
 import { shows } from './testing/page-checks.ts';
-import { onBothScreens, startTwoGroups } from './testing/two-groups.ts';
-import { watchCdn } from './testing/watched-cdn.ts';
+import { onBothScreens } from './testing/two-groups.ts';
+import { watchCdn, withPeerAt } from './testing/watched-cdn.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: nothing looks well that is not: ${missingBrowser}`);
 
 const skip = missingBrowser ?? false;
 
-test('nothing looks well in a total outage of distributed mode', { skip }, async (t) => {
-  const { cdn, urlOf } = await startTwoGroups(t, { membersEach: 2 });
-  const setAll = (behaviour: typeof healthy) =>
-    Promise.all(cdn.world.caches.map(({ name }) => cdn.farm.update(name, { behaviour })));
-  await setAll({ kind: 'refused' });
-
-  await onBothScreens(t, 'the tiles have no verdicts, and no peer is lost', urlOf('emea'), async (page) => {
-    await shows(page, '#tile-caches[data-level="bad"]', /\? of \d+\s+no verdicts · \d+ unconfirmed/);
-    await shows(page, '#tile-services:not([data-level="good"])', /\? of \d+\s+no verdicts/);
-    await shows(page, '#peers-text', '1 of 1 peer not ready');
-    assert.doesNotMatch(
-      (await page.locator('.notices, .tiles').allInnerTexts()).join(),
-      /\blost\b(?<!none lost)|none down/,
-    );
-    await page.keyboard.press('m');
-    await page.locator('#map-dots:not(:has([data-mark="up"])) a').first().waitFor();
-  });
-
-  await setAll(healthy);
-  await onBothScreens(t, 'all is well again', urlOf('emea'), (page) =>
-    shows(page, '#tile-caches[data-level="good"]', 'none down'),
-  );
-});
-
 test('a lone monitor shows what is not well', { skip }, async (t) => {
-  const { cdn, url } = await watchCdn(t, {
+  const { cdn, folder, url } = await watchCdn(t, {
     world: {
       ...{ edges: 4, mids: 0, cachegroups: 2, intervals: { health: 400 } },
       profile: { connectionTimeoutMs: 30_000, parameters: { 'health.min.available.percent': 100 } },
     },
   });
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const { page } = await openPage(browser, `${url}#cachegroups`, undefined, '#cachegroups-rows tr');
 
   await t.test('a cachegroup with a cache kept at load 900 does not have room', async () => {
@@ -68,4 +45,52 @@ test('a lone monitor shows what is not well', { skip }, async (t) => {
       await page.locator('body:not(:has(.stale)) #live[data-live="true"]').waitFor();
       assert.equal(await page.locator('#notice-failing').isVisible(), false);
     });
+
+  await t.test(
+    'notices name the monitors that have another CDN file, and the problems of host names',
+    async () => {
+      assert.equal(await page.locator('#notice-files').isVisible(), false);
+      assert.equal(await page.locator('#notice-names').isVisible(), false);
+      const problems = { differingFiles: ['tm-2', '<b>'], nameProblems: ['DNS has other addresses for <i>'] };
+      const json = { ...JSON.parse((await folder.get('/api/overview')).text), ...problems };
+      await page.route('**/api/overview', (route) => route.fulfill({ json }));
+      await page.locator('#notice-files', { hasText: 'differs from the copy on tm-2, <b>.' }).waitFor();
+      await page
+        .locator('#notice-names', { hasText: 'Host names: DNS has other addresses for <i>.' })
+        .waitFor();
+    },
+  );
+});
+
+test('a lost quorum is in Outages, and a peer that answers 503 is not called lost', { skip }, async (t) => {
+  let status = 200;
+  const peer = await httpServer(t, (request, response) => {
+    response
+      .writeHead(request.url?.startsWith('/publish/') ? status : 404)
+      .end('{"caches":{},"deliveryServices":{}}');
+  });
+  const two = withPeerAt(peer.port);
+  const monitors = [...two, ...two.slice(1).map((one) => ({ ...one, name: monitorName('tm-03') }))];
+  const { folder, url } = await watchCdn(
+    t,
+    { world: { edges: 3, mids: 0, monitors, intervals: { health: 500, peers: 500 } } },
+    { peer_optimistic_quorum_min: 1 },
+  );
+  const read = async (route: string) => JSON.parse((await folder.get(route)).text);
+  await until('both peers answer', async () => (await read('/api/changes?q=peer+reachable')).count >= 2);
+  await until('the history has begun', async () => (await read('/api/outages')).historyFromMs !== null);
+  status = 503;
+  await until('routers get no verdicts', async () => (await folder.statusOf('/publish/CrStates')) === 503);
+  const ready = '#outages-unknown li';
+  await onBothScreens(
+    t,
+    'while it lasts',
+    `${url}#outages`,
+    async (page) => {
+      await shows(page, ready, /tm-01 has had no verdicts for routers since .*optimistic peer quorum/);
+      await page.locator('#tab-events').click();
+      await shows(page, '#events-all .event', /not ready: bad HTTP status: 503/);
+    },
+    { ready },
+  );
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { launchBrowser, missingBrowser, openPage, screens } from './browser.ts';
+import { browserOf, missingBrowser, openPage, screens } from './browser.ts';
 import { axeFindings, namesInOrder, rows, savedCsv, shows, sortBy } from './testing/page-checks.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
@@ -36,8 +36,7 @@ test('the web UI answers the questions about an outage', { skip: missingBrowser 
       (await api('/api/overview')).caches.down === 60
     );
   });
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
 
   for (const [device, screen] of screens) {
     const { page, errors, foreignRequests } = await openPage(browser, url, screen);

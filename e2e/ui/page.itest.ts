@@ -7,7 +7,7 @@ import { seenBy } from '../../monitor/health/explanation.ts';
 import { viewKeys, views } from '../../monitor/ui/page/page-state.ts';
 import { type Behaviour, healthy } from '../../sim/simulated-cache.ts';
 import { withoutHalf } from '../../sim/traffic-ops.ts';
-import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
+import { browserOf, desktop, missingBrowser, openPage } from './browser.ts';
 import { faintTexts, namelessControls, namesInOrder, replaceCells, rows } from './testing/page-checks.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
@@ -39,8 +39,7 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
     },
     { stat_polling: true },
   );
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const [first, second] = cdn.world.caches;
   assert.ok(first !== undefined && second !== undefined);
   const open = (hash = '', screen = desktop) => openPage(browser, `${url}${hash}`, screen);

@@ -1,33 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Page } from 'playwright-core';
 import { until } from '../../common/testing/waiting.ts';
 import type { Moment } from '../../monitor/api/moment-route.ts';
-import { HOUR_MS } from '../../monitor/history/availability.ts';
 import { momentText } from '../../monitor/ui/page/time-filter.ts';
 import { healthy } from '../../sim/simulated-cache.ts';
-import { launchBrowser, missingBrowser, openPage } from './browser.ts';
+import { missingBrowser } from './browser.ts';
 import {
   axeFindings,
   faintTexts,
+  greenParts,
   namesInOrder,
+  pickMoment,
   rows,
   savedCsv,
   shows,
   sortBy,
 } from './testing/page-checks.ts';
-import { CACHES, startWithStoredDay } from './testing/stored-day.ts';
 import { onBothScreens, startTwoGroups } from './testing/two-groups.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: a past moment in a browser: ${missingBrowser}`);
 
 const options = { skip: missingBrowser ?? false };
-
-/** The browser refuses a time that ends in zero seconds. */
-const pick = (page: Page, atMs: number) => page.locator('#moment').fill(momentText(atMs).replace(/:00$/, ''));
-
-const greenParts = (page: Page) =>
-  page.locator(':is(.tile[data-level="good"], .rows .row[data-condition="available"]):visible').count();
 
 test('two groups, before, during and after a total outage', options, async (t) => {
   const { cdn, fleet, monitorOf, urlOf, cachegroupsOf, cachesOf } = await startTwoGroups(t, {
@@ -106,7 +99,7 @@ test('two groups, before, during and after a total outage', options, async (t) =
     await page.emulateMedia({ colorScheme: device === 'phone' ? 'dark' : 'light' });
     await shows(page, '#count-available', /^12$/);
     await page.locator('#past-open').click();
-    await pick(page, downMs);
+    await pickMoment(page, downMs);
     await shows(page, '#past-caches[data-level="bad"]', /9 of 12.*3 down/s);
     assert.deepEqual((await namesInOrder(page)).slice(0, 3), failed.toSorted());
     assert.equal(page.url(), `${url}#caches?at=${momentText(downMs)}`);
@@ -136,9 +129,9 @@ test('two groups, before, during and after a total outage', options, async (t) =
     assert.equal(await page.locator('#view-groups').isVisible(), false);
     await page.locator('#tab-caches').click();
 
-    await pick(page, calmMs);
+    await pickMoment(page, calmMs);
     await shows(page, '#past-caches[data-level="good"]', '12 of 12');
-    await pick(page, refusedMs);
+    await pickMoment(page, refusedMs);
     await shows(page, '#past-notices .bad', 'Routers got no answer from emea-0');
     await shows(page, '#past-routers[data-level="bad"]', 'refused');
     assert.equal(await greenParts(page), 0);
@@ -149,46 +142,5 @@ test('two groups, before, during and after a total outage', options, async (t) =
     assert.deepEqual([page.url(), await page.locator('#past-banner').isVisible()], [`${url}#caches`, false]);
     await page.goBack();
     await shows(page, '#past-routers', 'refused');
-  });
-});
-
-test(`a stored day of ${CACHES} caches`, options, async (t) => {
-  const { url, fromMs } = await startWithStoredDay(t);
-  const inHour = (hour: number) => fromMs + (hour + 0.5) * HOUR_MS;
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
-  const { page, errors } = await openPage(browser, `${url}#caches?at=${momentText(inHour(20))}`);
-
-  await t.test('has the one cache that was down, and steps to the hour before', async () => {
-    await shows(page, '#past-caches', /9,999 of 10,000.*1 down/s);
-    assert.equal((await namesInOrder(page))[0], 'edge-9999');
-    assert.ok((await page.locator('#caches-grid .row').count()) < 120);
-    await page.getByRole('button', { name: '−1 h' }).click();
-    await shows(page, '#past-caches', /10,000 of 10,000.*none down/s);
-  });
-
-  const unknowns: [what: string, atMs: number, notice: string][] = [
-    ['a gap', inHour(15), 'This monitor has no record from'],
-    ['a time before the history', inHour(-24), 'The history starts later'],
-    ['the future', inHour(72), 'This time is in the future'],
-  ];
-  for (const [what, atMs, notice] of unknowns)
-    await t.test(`shows ${what} as unknown`, async () => {
-      await pick(page, atMs);
-      await shows(page, '#past-notices', notice);
-      await shows(page, '[data-show="waiting"]', `Unknown ${CACHES}`);
-      assert.equal(await greenParts(page), 0);
-    });
-  assert.deepEqual(errors, []);
-
-  await t.test('shows no states of another time while the monitor fails to answer', async () => {
-    await pick(page, inHour(19));
-    await shows(page, '#count-available', `${CACHES}`);
-    await page.route('**/api/moment?*', (route) => route.fulfill({ status: 503 }));
-    await pick(page, inHour(20));
-    await shows(page, '#notice-failing', 'the past moment');
-    assert.equal(await greenParts(page), 0);
-    await page.unroute('**/api/moment?*');
-    await shows(page, '#count-down', /^1$/);
   });
 });

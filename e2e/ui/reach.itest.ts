@@ -27,6 +27,17 @@ const hasRow = (page: Page, name: string, signs: string) =>
     120_000,
   );
 
+/** What `/api/reach` says of a large CDN with one cut path. */
+function largeReach(): object {
+  const cachegroups = Array.from({ length: 1000 }, (_, index) => `cg-${index}`);
+  const names = Array.from({ length: 12 }, (_, index) => `group-${index}`);
+  const groups = names.map((name, from) => ({
+    ...{ name, isHeard: true, groups: names.map(() => 'yes') },
+    cachegroups: cachegroups.map((_, to) => (from === 7 && to === 999 ? 'no' : 'yes')),
+  }));
+  return { cachegroups, groups };
+}
+
 test('the matrix and the map show a cut path and a dead group', { skip }, async (t) => {
   const groups = await startTwoGroups(t, { hasOwnNetwork: true, monitorCfg: { group_failover_ms: 2000 } });
   const [cut = '', other = ''] = groups.cachegroupsOf('emea');
@@ -41,6 +52,19 @@ test('the matrix and the map show a cut path and a dead group', { skip }, async 
       for (const group of ['emea', 'amer']) await hasRow(page, group, '✓');
     },
     onReach,
+  );
+
+  await onBothScreens(
+    t,
+    'the one cut path of 12 groups and 1,000 cachegroups comes first',
+    url,
+    async (page) => {
+      await page.route('**/api/reach', (route) => route.fulfill({ json: largeReach() }));
+      await page.keyboard.press('r');
+      await shows(page, '#reach-cachegroups tr:nth-child(2)', /^cg-999.*not from group-7$/);
+      await page.locator('#reach-more', { hasText: '900 left' }).click();
+      await shows(page, '#reach-more', '800 left');
+    },
   );
 
   for (const cachegroup of groups.cachegroupsOf('emea').slice(0, 1)) groups.network?.set(cachegroup, 'reset');
@@ -87,21 +111,4 @@ test('the matrix and the map show a cut path and a dead group', { skip }, async 
     },
     onReach,
   );
-});
-
-test('the matrix of 12 groups and 1,000 cachegroups', { skip }, async (t) => {
-  const { urlOf } = await startTwoGroups(t);
-  const cachegroups = Array.from({ length: 1000 }, (_, index) => `cg-${index}`);
-  const names = Array.from({ length: 12 }, (_, index) => `group-${index}`);
-  const groups = names.map((name, from) => ({
-    ...{ name, isHeard: true, groups: names.map(() => 'yes') },
-    cachegroups: cachegroups.map((_, to) => (from === 7 && to === 999 ? 'no' : 'yes')),
-  }));
-  await onBothScreens(t, 'the one cut path comes first', urlOf('amer'), async (page) => {
-    await page.route('**/api/reach', (route) => route.fulfill({ json: { cachegroups, groups } }));
-    await page.keyboard.press('r');
-    await shows(page, '#reach-cachegroups tr:nth-child(2)', /^cg-999.*not from group-7$/);
-    await page.locator('#reach-more', { hasText: '900 left' }).click();
-    await shows(page, '#reach-more', '800 left');
-  });
 });

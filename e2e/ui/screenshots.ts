@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser, Page } from 'playwright-core';
-import { launchBrowser, missingBrowser, openPage, type Screen } from './browser.ts';
+import { browserOf, launchBrowser, missingBrowser, openPage, type Screen } from './browser.ts';
 import { RunningDemo } from './running-demo.ts';
 import { shrink } from './shrink.ts';
 import { startTwoGroups } from './testing/two-groups.ts';
@@ -121,8 +121,7 @@ async function captureCutPath(t: TestContext): Promise<void> {
   const cdn = { world: { edges: 40, cachegroups: 8, date: Math.floor(Date.now() / 1000) } };
   const { network, cachegroupsOf, urlOf } = await startTwoGroups(t, { cdn, hasOwnNetwork: true });
   for (const cachegroup of cachegroupsOf('emea').slice(0, 1)) network?.set(cachegroup, 'reset');
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const { page } = await openPage(browser, `${urlOf('amer')}#reach`, wide, '#reach [data-reach="no"]');
   await sleep(12_000);
   await save(page, 'reach');

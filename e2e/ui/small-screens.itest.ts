@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { until } from '../../common/testing/waiting.ts';
 import { viewKeys, views } from '../../monitor/ui/page/page-state.ts';
-import { desktop, launchBrowser, missingBrowser, openPage, phone } from './browser.ts';
+import { browserOf, desktop, missingBrowser, openPage, phone } from './browser.ts';
 import { rows } from './testing/page-checks.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
@@ -16,8 +16,7 @@ test('the web UI on small screens', { skip: missingBrowser ?? false }, async (t)
   const { url } = await watchCdn(t, {
     world: { edges: 24, mids: 3, cachegroups: 6, intervals: { health: 2000 } },
   });
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const open = (screen = phone) => openPage(browser, url, screen);
 
   await t.test('fits a phone: nothing scrolls sideways', async () => {

@@ -102,10 +102,10 @@ tests:
     interval: 1m
     input_series:
       - series: tm_delivery_services_down{cdn="cdn1", instance="tm-1"}
-        values: "0x2 2x6 0x12"
+        values: "0x2 60x6 0x12"
       # It has just started: it must not count.
       - series: tm_delivery_services_down{cdn="cdn1", instance="tm-2"}
-        values: "9x2 2x6 0x12"
+        values: "90x2 60x6 0x12"
       # It has no snapshot, so it knows no delivery service: it must not count either.
       - series: tm_delivery_services_down{cdn="cdn1", instance="tm-3"}
         values: "0x20"
@@ -119,7 +119,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, cdn: cdn1 }
             exp_annotations:
-              summary: 2 delivery services of CDN cdn1 are not available.
+              summary: 60 delivery services of CDN cdn1 are not available.
               description: Routers send their traffic to the bypass, or refuse it.
               runbook: docs/runbooks/TrafficMonitorDeliveryServicesDown.md
               web_ui: "#services"

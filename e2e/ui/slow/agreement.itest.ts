@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
 import { httpServer } from '../../../monitor/testing/servers.ts';
 import { views } from '../../../monitor/ui/page/page-state.ts';
-import { launchBrowser, missingBrowser, openPage, screens } from '../browser.ts';
+import { browserOf, missingBrowser, openPage, screens } from '../browser.ts';
 import { axeFindings, namesInOrder, savedCsv, shows } from '../testing/page-checks.ts';
 import { watchCdn, withPeerAt } from '../testing/watched-cdn.ts';
 
@@ -34,8 +34,7 @@ test('the web UI shows whether the monitors agree', { skip: missingBrowser ?? fa
   });
   const [downHere, downThere] = cdn.world.caches.map(({ name }) => name);
   assert.ok(downHere !== undefined && downThere !== undefined);
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
 
   await t.test('a peer that has never answered is lost', async () => {
     const { page } = await openPage(browser, `${url}#groups`, undefined, '.card');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
 import { viewKeys, views } from '../../../monitor/ui/page/page-state.ts';
-import { desktop, launchBrowser, missingBrowser, openPage } from '../browser.ts';
+import { browserOf, desktop, missingBrowser, openPage } from '../browser.ts';
 import { watchCdn } from '../testing/watched-cdn.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: the web UI by keyboard: ${missingBrowser}`);
@@ -11,8 +11,7 @@ test('the web UI with the keyboard', { skip: missingBrowser ?? false }, async (t
   const { cdn, url } = await watchCdn(t, {
     world: { edges: 24, mids: 3, cachegroups: 6, intervals: { health: 2000 } },
   });
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const open = (hash = '', screen = desktop) => openPage(browser, `${url}${hash}`, screen);
 
   await t.test('moves from cache to cache, and to every view', async () => {

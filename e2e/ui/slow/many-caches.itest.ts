@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { reportTime } from '../../../common/testing/timings.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { healthy } from '../../../sim/simulated-cache.ts';
-import { launchBrowser, missingBrowser, openPage } from '../browser.ts';
+import { browserOf, missingBrowser, openPage } from '../browser.ts';
 import { watchCdn } from '../testing/watched-cdn.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: thousands of caches in a browser: ${missingBrowser}`);
@@ -32,8 +32,7 @@ test(`${CACHES} caches do not make the page stutter`, { skip: missingBrowser ?? 
   const { cdn, url } = await watchCdn(t, {
     world: { edges: CACHES, cachegroups: 200, intervals: { health: 5000, trafficOps: 5000 } },
   });
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const { page, errors } = await openPage(browser, url);
   await until(
     'all are known',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { until } from '../../../common/testing/waiting.ts';
 import { MonitorFolder } from '../../../monitor/testing/monitor-child.ts';
-import { launchBrowser, missingBrowser, openPage, screens } from '../browser.ts';
+import { browserOf, missingBrowser, openPage, screens } from '../browser.ts';
 import { shows } from '../testing/page-checks.ts';
 import { watchCdn } from '../testing/watched-cdn.ts';
 
@@ -21,8 +21,7 @@ test('a monitor that never got a configuration shows that', { skip }, async (t) 
   const folder = await MonitorFolder.create(t, null);
   folder.start(t);
   await until('it listens', async () => (await folder.statusOf('/healthz')) === 200);
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   for (const [device, screen] of screens) {
     await t.test(device, async () => {
       const { page, errors } = await openPage(
@@ -49,8 +48,7 @@ test('the web UI never looks better than the CDN is', { skip }, async (t) => {
     world: { edges: 12, mids: 0, cachegroups: 2, intervals: { health: 500 } },
   });
   const name = cdn.world.caches[0]?.name ?? assert.fail();
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
 
   for (const [device, screen] of screens) {
     await t.test(`${device}: "live" turns off when a monitor hangs with open connections`, async () => {

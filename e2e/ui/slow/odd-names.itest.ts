@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { httpServer } from '../../../monitor/testing/servers.ts';
-import { launchBrowser, missingBrowser, openPage, phone, screens } from '../browser.ts';
+import { browserOf, missingBrowser, openPage, phone, screens } from '../browser.ts';
 import { rows, savedCsv, shows } from '../testing/page-checks.ts';
 import { watchCdn, withPeerAt } from '../testing/watched-cdn.ts';
 
@@ -24,8 +24,7 @@ test('the web UI works with any name', { skip: missingBrowser ?? false }, async 
   cdn.trafficOps.replace(
     JSON.parse(text.replaceAll(`"${cdn.world.caches[0]?.cachegroup}"`, `"${LONG_CACHEGROUP}"`)),
   );
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
 
   for (const [device, screen] of screens) {
     await t.test(`${device}: details open, and the CSV file has no formula`, async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
-import { launchBrowser, missingBrowser, openPage } from '../browser.ts';
+import { browserOf, missingBrowser, openPage } from '../browser.ts';
 import { axeFindings, namesInOrder, shows } from '../testing/page-checks.ts';
 import { watchCdn } from '../testing/watched-cdn.ts';
 
@@ -29,8 +29,7 @@ test('the web UI explains protected caches', { skip: missingBrowser ?? false }, 
   assert.ok(first && second && broken && worse);
   await cdn.farm.update(broken.name, { errorShare: 0.6 });
   await cdn.farm.update(worse.name, { errorShare: 0.2 });
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const { page, errors } = await openPage(browser, `${url}#caches?cache=${first.name}`);
   const lists = (...names: string[]) =>
     until(`only ${names} are listed`, async () => String(await namesInOrder(page)) === String(names));

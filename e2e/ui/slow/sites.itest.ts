@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { until } from '../../../common/testing/waiting.ts';
 import { hasOpenssl } from '../../../sim/sites/certificates.ts';
-import { desktop, launchBrowser, missingBrowser, openPage, phone } from '../browser.ts';
+import { browserOf, desktop, missingBrowser, openPage, phone } from '../browser.ts';
 import { RunningDemo } from '../running-demo.ts';
 import { axeFindings, shows } from '../testing/page-checks.ts';
 
@@ -24,8 +24,7 @@ test('the demo shows three sites, one of which is cut off and returns', {
     demo.kill();
     await demo.ended;
   });
-  const browser = await launchBrowser();
-  t.after(() => browser.close());
+  const browser = await browserOf(t);
   const [url = ''] = demo.pages.get('london') ?? [];
   const { page, errors, foreignRequests } = await openPage(browser, `${url}#groups`, desktop, '.card');
   const narrates = (line: RegExp, from: number): Promise<void> =>

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import axe from 'axe-core';
 import type { Locator, Page } from 'playwright-core';
 import { explainText } from '../../../monitor/health/parse-status-text.ts';
+import { momentText } from '../../../monitor/ui/page/time-filter.ts';
 
 export const rows = (page: Page): Locator => page.locator('#caches-grid .rows .row:not([hidden])');
 
@@ -129,3 +130,10 @@ export function namelessControls(page: Page): Promise<readonly string[]> {
       .map((element) => element.outerHTML.slice(0, 120)),
   );
 }
+
+/** The browser refuses a time that ends in zero seconds. */
+export const pickMoment = (page: Page, atMs: number): Promise<void> =>
+  page.locator('#moment').fill(momentText(atMs).replace(/:00$/, ''));
+
+export const greenParts = (page: Page): Promise<number> =>
+  page.locator(':is(.tile[data-level="good"], .rows .row[data-condition="available"]):visible').count();

@@ -5,7 +5,7 @@ import { type CachegroupName, type CacheName, groupName } from '../../../common/
 import { SimulatedCdn, type SimulatedCdnOptions } from '../../../sim/simulated-cdn.ts';
 import { Fleet, type FleetMonitor, type Owners } from '../../distributed/testing/fleet.ts';
 import { SiteNetwork } from '../../distributed/testing/site-network.ts';
-import { launchBrowser, openPage, screens } from '../browser.ts';
+import { browserOf, openPage, screens } from '../browser.ts';
 
 export type Group = 'emea' | 'amer';
 
@@ -111,26 +111,22 @@ export async function onBothScreens(
   check: (page: Page, device: string) => Promise<void>,
   { ready, expectedErrors }: ScreenOptions = {},
 ): Promise<void> {
-  const browser = await launchBrowser();
-  try {
-    for (const [device, screen] of screens) {
-      await t.test(`${device}: ${title}`, async () => {
-        const { page, errors, foreignRequests } = await openPage(browser, url, screen, ready);
-        try {
-          await check(page, device);
-          const width = await page.evaluate(() => document.documentElement.scrollWidth);
-          assert.ok(width <= screen.width, `the page scrolls sideways: it is ${width} px wide`);
-          assert.deepEqual(
-            errors.filter((error) => !expectedErrors?.test(error)),
-            [],
-          );
-          assert.deepEqual(foreignRequests, []);
-        } finally {
-          await page.close();
-        }
-      });
-    }
-  } finally {
-    await browser.close();
+  const browser = await browserOf(t);
+  for (const [device, screen] of screens) {
+    await t.test(`${device}: ${title}`, async () => {
+      const { page, errors, foreignRequests } = await openPage(browser, url, screen, ready);
+      try {
+        await check(page, device);
+        const width = await page.evaluate(() => document.documentElement.scrollWidth);
+        assert.ok(width <= screen.width, `the page scrolls sideways: it is ${width} px wide`);
+        assert.deepEqual(
+          errors.filter((error) => !expectedErrors?.test(error)),
+          [],
+        );
+        assert.deepEqual(foreignRequests, []);
+      } finally {
+        await page.close();
+      }
+    });
   }
 }

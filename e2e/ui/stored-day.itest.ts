@@ -2,12 +2,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Locator } from 'playwright-core';
 import { until } from '../../common/testing/waiting.ts';
-import { missingBrowser } from './browser.ts';
-import { axeFindings, faintTexts, rows, shows } from './testing/page-checks.ts';
+import { HOUR_MS } from '../../monitor/history/availability.ts';
+import { momentText } from '../../monitor/ui/page/time-filter.ts';
+import { browserOf, missingBrowser, openPage } from './browser.ts';
+import {
+  axeFindings,
+  faintTexts,
+  greenParts,
+  namesInOrder,
+  pickMoment,
+  rows,
+  shows,
+} from './testing/page-checks.ts';
 import { CACHES, EDITS, startWithStoredDay } from './testing/stored-day.ts';
 import { onBothScreens } from './testing/two-groups.ts';
 
-if (missingBrowser !== null) console.log(`SKIPPED: the history's pictures: ${missingBrowser}`);
+if (missingBrowser !== null) console.log(`SKIPPED: a stored day in a browser: ${missingBrowser}`);
 
 /** Returns the top and the height of each state's blocks. */
 const shapesOf = (bar: Locator) =>
@@ -18,8 +28,8 @@ const shapesOf = (bar: Locator) =>
     }),
   );
 
-test(`the pictures of the history, with ${CACHES} caches`, { skip: missingBrowser ?? false }, async (t) => {
-  const { url } = await startWithStoredDay(t);
+test(`a stored day of ${CACHES} caches`, { skip: missingBrowser ?? false }, async (t) => {
+  const { url, fromMs } = await startWithStoredDay(t);
   const TROUBLE = /down for 1 s, unknown for 1 min 30 s, out of service for 2 h 0 min, up for .*not recorded/;
 
   await onBothScreens(
@@ -117,4 +127,41 @@ test(`the pictures of the history, with ${CACHES} caches`, { skip: missingBrowse
     },
     { ready: '.trend-mark' },
   );
+
+  const inHour = (hour: number) => fromMs + (hour + 0.5) * HOUR_MS;
+  const browser = await browserOf(t);
+  const { page, errors } = await openPage(browser, `${url}#caches?at=${momentText(inHour(20))}`);
+
+  await t.test('a past moment has the one cache that was down, and steps to the hour before', async () => {
+    await shows(page, '#past-caches', /9,999 of 10,000.*1 down/s);
+    assert.equal((await namesInOrder(page))[0], 'edge-9999');
+    assert.ok((await page.locator('#caches-grid .row').count()) < 120);
+    await page.getByRole('button', { name: '−1 h' }).click();
+    await shows(page, '#past-caches', /10,000 of 10,000.*none down/s);
+  });
+
+  const unknowns: [what: string, atMs: number, notice: string][] = [
+    ['a gap', inHour(15), 'This monitor has no record from'],
+    ['a time before the history', inHour(-24), 'The history starts later'],
+    ['the future', inHour(72), 'This time is in the future'],
+  ];
+  for (const [what, atMs, notice] of unknowns)
+    await t.test(`shows ${what} as unknown`, async () => {
+      await pickMoment(page, atMs);
+      await shows(page, '#past-notices', notice);
+      await shows(page, '[data-show="waiting"]', `Unknown ${CACHES}`);
+      assert.equal(await greenParts(page), 0);
+    });
+  assert.deepEqual(errors, []);
+
+  await t.test('shows no states of another time while the monitor fails to answer', async () => {
+    await pickMoment(page, inHour(19));
+    await shows(page, '#count-available', `${CACHES}`);
+    await page.route('**/api/moment?*', (route) => route.fulfill({ status: 503 }));
+    await pickMoment(page, inHour(20));
+    await shows(page, '#notice-failing', 'the past moment');
+    assert.equal(await greenParts(page), 0);
+    await page.unroute('**/api/moment?*');
+    await shows(page, '#count-down', /^1$/);
+  });
 });
