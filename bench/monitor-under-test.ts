@@ -18,8 +18,6 @@ const START_TIMEOUT_MS = 300_000;
 interface StartOptions {
   readonly program?: Program;
   readonly settings: Readonly<Record<string, unknown>>;
-  /** The checkout of the monitor. Defaults to `BENCH_ROOT`, or this one. */
-  readonly root?: string | undefined;
   /** Loads `loop-probe.ts` to measure the event loop. */
   readonly isProbed?: boolean;
   readonly nodeFlags?: readonly string[];
@@ -39,25 +37,20 @@ export class MonitorUnderTest {
     this.#child = child;
   }
 
-  /**
-   * Starts `program` on the CDN that `options` describe; resolves when it knows all its caches.
-   *
-   * @param root the checkout that the monitor comes from
-   */
+  /** Starts `program` on the CDN that `options` describe; resolves when it knows all its caches. */
   static start(
     program: Program,
     port: number,
     options: WorldOptions,
     settings: Readonly<Record<string, unknown>> = { stat_polling: false },
-    root?: string,
   ): Promise<MonitorUnderTest> {
-    return MonitorUnderTest.startOn(buildWorld(options), port, { program, settings, root });
+    return MonitorUnderTest.startOn(buildWorld(options), port, { program, settings });
   }
 
   /** Starts a program on a CDN that is already built. */
   static async startOn(world: World, port: number, options: StartOptions): Promise<MonitorUnderTest> {
     const { program = 'monitor', settings, isProbed = false, nodeFlags = [] } = options;
-    const root = options.root ?? process.env['BENCH_ROOT'] ?? dirname(import.meta.dirname);
+    const root = process.env['BENCH_ROOT'] ?? dirname(import.meta.dirname);
     const [monitor] = world.monitors;
     if (monitor === undefined) throw new Error('a world without monitors cannot be measured');
     const trafficOps = await SimulatedTrafficOps.start(world);

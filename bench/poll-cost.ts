@@ -34,17 +34,13 @@ export function chosenProfile(): PolledProfile {
   return { format, isProtected: process.env['BENCH_PROTECTION'] === 'yes' };
 }
 
-/**
- * Measures the cost of polling the health of each cache once a second.
- * @param root the checkout to run; defaults to this one
- */
+/** Measures the cost of polling the health of each cache once a second. */
 export async function measurePollCost(
   program: Program,
   caches: number,
   nginx: NginxCaches,
   port: number,
   { warmupMs, measureMs, format, isProtected }: Window & PolledProfile,
-  root?: string,
 ): Promise<PollCost> {
   const tested = await MonitorUnderTest.start(
     program,
@@ -58,7 +54,6 @@ export async function measurePollCost(
       profile: { parameters: isProtected ? allProtections : {} },
     },
     { stat_polling: false },
-    root,
   );
   try {
     await sleep(warmupMs);

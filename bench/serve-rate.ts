@@ -32,24 +32,16 @@ export async function compareServing(nginx: NginxCaches, port: number): Promise<
   }
 }
 
-/**
- * Starts a monitor that polls each cache once a second, and lets it warm up.
- * @param root the checkout to run; defaults to this one
- */
-export async function startServing(
-  caches: number,
-  nginx: NginxCaches,
-  port: number,
-  root?: string,
-): Promise<MonitorUnderTest> {
+/** Starts a monitor that polls each cache once a second, and lets it warm up. */
+async function startServing(caches: number, nginx: NginxCaches, port: number): Promise<MonitorUnderTest> {
   const world = { cachePort: nginx.port, edges: caches, intervals: { health: 1000 } };
-  const tested = await MonitorUnderTest.start('monitor', port, world, { stat_polling: false }, root);
+  const tested = await MonitorUnderTest.start('monitor', port, world, { stat_polling: false });
   await sleep(3000);
   return tested;
 }
 
 /** Requests CrStates as fast as possible over eight connections, and returns the responses per second. */
-export async function requestRate(url: string, seconds: number): Promise<number> {
+async function requestRate(url: string, seconds: number): Promise<number> {
   const args = ['-t1', '-c8', `-d${seconds}s`, `${url}/publish/CrStates`];
   const { stdout } = await promisify(execFile)('wrk', args);
   if (stdout.includes('Non-2xx'))

@@ -35,7 +35,7 @@ export interface StatCost extends PollingCost {
 const INTERVAL_MS = 2000;
 
 /** The warm-up is long enough to fill the histories of 30 values. */
-export const STAT_WINDOW: Window = { warmupMs: 65_000, measureMs: 12_000 };
+const STAT_WINDOW: Window = { warmupMs: 65_000, measureMs: 12_000 };
 
 /**
  * Prints the CPU time of polls with statistics as a ratio to `bare.ts`. The monitor needs a long warm-up, so it
@@ -82,20 +82,18 @@ export async function compareStatPolls(nginx: NginxCaches, port: number): Promis
 /**
  * The cost of polling `caches` caches with full statistics, and how a request for all statistics affects the
  * polls.
- * @param root the checkout to run; defaults to this one
  */
-export function measureStatCost(
+function measureStatCost(
   caches: number,
   nginx: NginxCaches,
   port: number,
   window: Window,
-  root?: string,
 ): Promise<StatCost> {
   const measure = async (tested: MonitorUnderTest): Promise<StatCost> => ({
     ...(await measurePolling(tested, caches, nginx, window)),
     whole: await measureWhole(tested, caches, nginx),
   });
-  return whilePolling('monitor', caches, nginx, port, measure, root);
+  return whilePolling('monitor', caches, nginx, port, measure);
 }
 
 async function whilePolling<Result>(
@@ -104,7 +102,6 @@ async function whilePolling<Result>(
   nginx: NginxCaches,
   port: number,
   measure: (tested: MonitorUnderTest) => Promise<Result>,
-  root?: string,
 ): Promise<Result> {
   const options = {
     cachePort: nginx.port,
@@ -112,7 +109,7 @@ async function whilePolling<Result>(
     cachegroups: 12,
     intervals: { health: INTERVAL_MS, stat: INTERVAL_MS },
   };
-  const tested = await MonitorUnderTest.start(program, port, options, { stat_polling: true }, root);
+  const tested = await MonitorUnderTest.start(program, port, options, { stat_polling: true });
   try {
     return await measure(tested);
   } finally {

@@ -44,17 +44,15 @@ export async function compareLatency(port: number): Promise<void> {
 /**
  * Overloads caches and relieves them again. Measures the time from the answer that shows it until a client
  * that reads CrStates every 5 ms sees the new verdict.
- * @param root the checkout to run; defaults to this one
  */
-export async function measureVerdictLatency(
+async function measureVerdictLatency(
   program: Program,
   caches: number,
   port: number,
-  root?: string,
 ): Promise<VerdictLatency> {
   const cdn = await SimulatedCdn.start({ world: { edges: caches, intervals: { health: 1000 } } });
   const world = { cachePort: cdn.farm.port, edges: caches, intervals: { health: 1000 } };
-  const tested = await MonitorUnderTest.start(program, port, world, { stat_polling: false }, root);
+  const tested = await MonitorUnderTest.start(program, port, world, { stat_polling: false });
   try {
     return summary(await collect(cdn, tested.url));
   } finally {

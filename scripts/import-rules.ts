@@ -50,17 +50,8 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   sim: ['.', 'router sites', 'demo'],
 };
 
-/** Released entry points that must stay in a bottom layer. They count as the top one. */
-const entryPoints: readonly string[] = [
-  'sim/demo.ts',
-  'sim/index.ts',
-  'sim/acting-operator.ts',
-  'sim/behaviours.ts',
-  'sim/director.ts',
-  'sim/monitor-files.ts',
-  'sim/scenario-script.ts',
-  'sim/traffic-counter.ts',
-];
+/** Entry points that must stay in a bottom layer. They count as the top one. */
+const entryPoints: readonly string[] = ['sim/demo.ts', 'sim/index.ts'];
 
 /** Earlier layers that a folder must not import either, because data flows the other way or does not concern it. */
 const mayNotImport: Readonly<Record<string, readonly string[]>> = {

@@ -17,7 +17,7 @@ test('docs, workflows and messages name only npm scripts that exist', () => {
   const unknown = listProjectFiles()
     .filter((file) => /\.(md|ts|yml)$|^\.ci\//.test(file) && file !== 'CHANGELOG.md')
     .flatMap((file) =>
-      [...readProjectFile(file).matchAll(/npm run ([a-z][\w:-]*\w)/g)]
+      [...readProjectFile(file).matchAll(/npm run (?:--silent )?([a-z][\w:-]*\w)/g)]
         .filter(([, name = '']) => !(name in scripts))
         .map(([command]) => `${file}: ${command}`),
     );

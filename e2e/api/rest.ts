@@ -141,10 +141,6 @@ export class Rest {
   }
 }
 
-export function restAgent(authority: string): Agent {
-  return agentFor({ ca: authority });
-}
-
 /** No HTTP/2: undici may wait forever for a server that has announced its end. */
 function agentFor(tls: TlsAccess): Agent {
   return new Agent({ allowH2: false, connect: { ...tls } });

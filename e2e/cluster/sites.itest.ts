@@ -14,8 +14,7 @@ import { imageValues } from './image-name.ts';
 import { whyNoCluster } from './requirements.ts';
 import { raisePriority } from './testing/cpu-scheduling.ts';
 import { RouterView } from './testing/faults/router-view.ts';
-import type { HttpGet } from './testing/local-cluster.ts';
-import { LocalCluster } from './testing/local-cluster.ts';
+import { type HttpGet, LocalCluster } from './testing/local-cluster.ts';
 import { intervals } from './testing/workload.ts';
 
 const title = 'two releases as sites on different nodes, while a router reads london:';

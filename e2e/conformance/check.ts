@@ -115,7 +115,7 @@ function readDifference(folder: string, scenario: string, id: string): Differenc
 }
 
 /** Validates a difference: it needs a number, a reason and an expectation. */
-export function parseDifference(document: Json, file: string): Difference {
+function parseDifference(document: Json, file: string): Difference {
   const { defect, why, expected } = (document ?? {}) as { [Key in keyof Difference]?: Json };
   const numbered = typeof defect === 'string' && /^D\d+$/.test(defect);
   if (!numbered || typeof why !== 'string' || why.length < 20 || expected === undefined) {

@@ -10,7 +10,7 @@ export function readPending(file: string, scenarios: readonly string[]): Pending
 }
 
 /** Rejects unknown scenarios and missing reasons, so that nothing is skipped by mistake. */
-export function parsePending(document: unknown, scenarios: readonly string[], file: string): Pending {
+function parsePending(document: unknown, scenarios: readonly string[], file: string): Pending {
   if (document === null || typeof document !== 'object' || Array.isArray(document)) {
     throw new Error(`${file} must be an object: scenario → reason`);
   }

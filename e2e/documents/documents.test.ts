@@ -11,9 +11,6 @@ import { codeIn } from './markdown.ts';
 import { asWritten, fillIn } from './placeholders.ts';
 import { commandsOf, notRun, runners } from './runners.ts';
 
-const { scripts } = JSON.parse(readProjectFile('package.json')) as {
-  scripts: Readonly<Record<string, string>>;
-};
 const codeOf = (document: string) => codeIn(document, readProjectFile(document));
 const everyDocument = listProjectFiles().filter((file) => file.endsWith('.md'));
 const place = ({ document, line }: { readonly document: string; readonly line: number }): string =>
@@ -54,16 +51,6 @@ test('every block names its language: sh for commands, text for output', () => {
   const isRun = (line: string): boolean => isCommand(line) && !line.endsWith('[options]');
   const hidden = fences.filter(({ language, text }) => language === 'text' && text.split('\n').some(isRun));
   assert.deepEqual(hidden.map(place), []);
-});
-
-test('every npm script that a document names exists', () => {
-  const unknown = everyDocument.flatMap((document) =>
-    [...readProjectFile(document).matchAll(/npm run (?:--silent )?([\w:-]+)/g)]
-      .map(([, name = '']) => name)
-      .filter((name) => scripts[name] === undefined)
-      .map((name) => `${document}: ${name}`),
-  );
-  assert.deepEqual(unknown, []);
 });
 
 test('all placeholders are known', () => {

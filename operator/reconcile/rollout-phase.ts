@@ -32,7 +32,7 @@ export type Phase =
 export type StoredRollout = RunningPods & Partial<Pick<ResolvedGroup, 'stall' | 'stalledReason'>>;
 
 /** The condition counts too, because a stored status may lack `stall`. */
-export const reachesLess = ({ stall, stalledReason }: StoredRollout): boolean =>
+const reachesLess = ({ stall, stalledReason }: StoredRollout): boolean =>
   stall?.reason === 'ReachesLess' || stalledReason === 'ReachesLess';
 
 /** Returns the first phase that applies. Without the status, it is never `Stalled`. */

@@ -107,8 +107,8 @@ function withOverrides(plan: GroupPlan): Wire<V1PodTemplateSpec> {
 }
 
 /**
- * The volume `config` of earlier releases was a ConfigMap. If overrides set the mode of its files in `configMap`, the
- * projected volume gets it.
+ * Stored groups may override the volume `config` as a ConfigMap. If they set the mode of its files there, the projected
+ * volume gets it.
  */
 function asProjected({ configMap, ...volume }: Wire<V1Volume>): Wire<V1Volume> {
   if (!configMap) return volume;

@@ -32,7 +32,7 @@ it('equal runs from two monitors are one object', () => {
   assert.equal(exchange(known, 'a', longRuns()).read[0], exchange(known, 'b', longRuns()).read[0]);
 });
 
-it('a monitor that names no runs, as 0.4.0 does, gets them all and no hash', () => {
+it('a request that names no runs gets them all and no hash', () => {
   assert.deepEqual(summaryRow(rowOf(longRuns())), rowOf(longRuns()));
 });
 

@@ -34,11 +34,8 @@ export const controlPlaneFaults: readonly Fault[] = [
   {
     name: 'etcd restarted',
     about: 'the API server refuses every write for a moment',
-    async run({
-      fixture: {
-        cluster: { local: cluster },
-      },
-    }) {
+    async run(stage) {
+      const cluster = stage.fixture.cluster.local;
       await cluster.restartEtcd();
       await sleep(5000);
       return noFailures;

@@ -12,14 +12,8 @@ export const nodeFaults: readonly Fault[] = [
   {
     name: 'kubelet restarted',
     about: 'on one node (full: on each node in turn)',
-    async run(
-      {
-        fixture: {
-          cluster: { local: cluster },
-        },
-      },
-      length,
-    ) {
+    async run(stage, length) {
+      const cluster = stage.fixture.cluster.local;
       for (const { name } of length === 'full' ? cluster.nodes : cluster.nodes.slice(0, 1)) {
         await cluster.restartKubelet(name);
         await sleep(5000);
@@ -48,11 +42,8 @@ export const nodeFaults: readonly Fault[] = [
     name: 'node drained',
     about: '`kubectl drain`, then `uncordon`',
     stopsMonitors: true,
-    async run({
-      fixture: {
-        cluster: { local: cluster },
-      },
-    }) {
+    async run(stage) {
+      const cluster = stage.fixture.cluster.local;
       const node = 'node-3';
       try {
         await cluster.kubectl(

@@ -108,8 +108,9 @@ ${table(rows)}
 
 ## The faults
 
-"full" means \`FAULTS=full npm test -- e2e/cluster/faults.itest.ts\`, and "short" \`npm run e2e\`. A name that ends in ", Traffic Ops down" is the short
-version of that fault while Traffic Ops refuses connections. During each "Traffic Ops:" fault, a monitor is replaced,
+"full" means \`FAULTS=full npm test -- e2e/cluster/faults.itest.ts\`, and "short" \`npm run e2e\`.
+A name that ends in ", Traffic Ops down" is the short version of that fault while Traffic Ops refuses connections.
+During each "Traffic Ops:" fault, a monitor is replaced,
 and the new one must answer correctly from the start.
 
 | fault | what happens |
