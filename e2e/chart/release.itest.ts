@@ -210,6 +210,12 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
     pods.replaced.set('ROUTER_URL', `http://127.0.0.1:${port}/publish/CrStates`);
     pods.replaced.set('DEADLINE_SECONDS', '1');
     try {
+      await until('the groups without pods to fail the test', async () => {
+        await assert.rejects(helm.run(['test', 'one', '--namespace', namespace]));
+        return /the rollout has made no progress/.test(lastLog());
+      });
+      // This CDN has no groups, so no rollout is stuck.
+      pods.replaced.set('CDN', 'other');
       // On a very busy machine, the program may get no answer in time.
       await until('the answer of the router', async () => {
         await assert.rejects(helm.run(['test', 'one', '--namespace', namespace]));
