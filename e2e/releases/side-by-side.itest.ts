@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { groupName } from '../../common/ids.ts';
+import { groupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { read } from '../../monitor/api/reader.ts';
 import { snapshotState } from '../../monitor/api/snapshot-state-route.ts';
-import type { Program } from '../../monitor/testing/monitor-child.ts';
+import { MonitorFolder, type Program } from '../../monitor/testing/monitor-child.ts';
 import { freePort } from '../../sim/listening.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
+import type { WorldMonitor } from '../../sim/world-parts.ts';
 import { Fleet } from '../distributed/testing/fleet.ts';
 import { KnownVerdicts } from '../distributed/testing/known-verdicts.ts';
 import { SiteNetwork } from '../distributed/testing/site-network.ts';
@@ -34,6 +35,7 @@ describe('monitors of the last release and current ones', { timeout: 900_000 }, 
 
   it('give the same verdicts', (t) => runBeside(t, program()));
   it('both hold a snapshot back whose trial fails on only one of them', (t) => closePorts(t, program()));
+  it('in legacy mode, share overloads and history files', (t) => swap(t, program()));
 });
 
 async function runBeside(t: TestContext, released: Program): Promise<void> {
@@ -133,4 +135,52 @@ async function closePorts(t: TestContext, released: Program): Promise<void> {
     for (const { folder } of fleet.monitors)
       assert.ok(Object.values(await folder.states()).every(({ isAvailable }) => isAvailable));
   }
+}
+
+/** Two monitors exchange their programs, so one is upgraded and the other rolled back. */
+async function swap(t: TestContext, released: Program): Promise<void> {
+  const parameters = { 'health.hold.max.ms': 300_000, 'health.min.available.percent': 75 };
+  const cdn = await SimulatedCdn.start({ world: { ...WORLD, profile: { ...WORLD.profile, parameters } } });
+  t.after(() => cdn.close());
+  const { name: full, cachegroup } = cdn.world.caches[0] ?? assert.fail();
+  const { name: dead } = cdn.world.caches.find((one) => one.cachegroup !== cachegroup) ?? assert.fail();
+  const folders = [await MonitorFolder.create(t, cdn), await MonitorFolder.create(t, cdn)] as const;
+  const monitors = folders.map((folder, at): WorldMonitor => {
+    const name = monitorName(`tm-${at}`);
+    folder.write({ monitor: { short_hostname_override: name, log_location_warning: 'stderr' } });
+    return { name, fqdn: '127.0.0.1', ip: '127.0.0.1', port: folder.port, cachegroup, status: 'ONLINE' };
+  });
+  await cdn.relay({ monitors });
+  const network = await SiteNetwork.start(t, cdn);
+  folders[0].write({ ops: { url: network.trafficOps.url } });
+  const untilBoth = async (route: string, pattern: RegExp): Promise<void> => {
+    for (const folder of folders)
+      await until(`${route} to match ${pattern}`, async () => pattern.test((await folder.get(route)).text));
+  };
+  const runWith = async (programs: readonly (Program | undefined)[], check: () => Promise<void>) => {
+    const started = folders.map((folder, at) => ({ folder, child: folder.start(t, programs[at]) }));
+    for (const { folder, child } of started) await folder.untilOpen(child);
+    // Only its peer can tell the first monitor that the cache is overloaded, and not dead.
+    await until('the first monitor to keep the cache that it cannot reach', async () => {
+      const { keptBy, own } = JSON.parse((await folders[0].get(`/api/cache?name=${full}`)).text);
+      return keptBy !== null && /fetch error/.test(own?.reason);
+    });
+    await check();
+    for (const { child } of started) child.signal('SIGINT');
+    for (const { child } of started) {
+      await child.ended;
+      assert.doesNotMatch(child.stderr, /cannot read/);
+    }
+  };
+  const changes = `/api/changes?q=${dead}`;
+
+  network.set(cachegroup, 'reset');
+  await cdn.farm.update(full, { loadAverage: 60 });
+  await runWith([released, undefined], async () => {
+    await untilBoth('/api/outages', /"historyFromMs":\d/);
+    await cdn.farm.update(dead, { httpStatus: 500 });
+    await untilBoth(changes, /bad HTTP status: 500/);
+  });
+  await cdn.farm.update(dead, { httpStatus: 200 });
+  await runWith([undefined, released], () => untilBoth(changes, /bad HTTP status: 500/));
 }
