@@ -37,11 +37,15 @@ export const upgradeAndBack: Fault = {
   },
 };
 
-/** Invalid group values, each with the condition message that it causes. */
-const mistakes: readonly (readonly [Values, RegExp])[] = [
-  [{ image: 'no-such-image:1' }, /no-such-image:1/],
-  [{ trafficOps: { secretRef: { name: 'no-such-secret' } } }, /"no-such-secret" not found/],
-  [{ podTemplate: { spec: { nodeSelector: { 'example.net/no-such': 'node' } } } }, /Unschedulable/],
+/** Invalid group values, each with the condition that names it. A missing Secret stalls the rollout before a pod stops. */
+const mistakes: readonly (readonly [Values, condition: string, message: RegExp])[] = [
+  [{ image: 'no-such-image:1' }, 'Available', /no-such-image:1/],
+  [{ trafficOps: { secretRef: { name: 'no-such-secret' } } }, 'Degraded', /no-such-secret does not exist/],
+  [
+    { podTemplate: { spec: { nodeSelector: { 'example.net/no-such': 'node' } } } },
+    'Available',
+    /Unschedulable/,
+  ],
 ];
 
 export const releaseFaults: readonly Fault[] = [
@@ -52,9 +56,9 @@ export const releaseFaults: readonly Fault[] = [
     stopsMonitors: true,
     async run(stage, length) {
       const groups = Object.keys(stage.state.groups);
-      for (const [groupDefaults, cause] of length === 'full' ? mistakes : mistakes.slice(0, 1)) {
+      for (const [groupDefaults, condition, cause] of length === 'full' ? mistakes : mistakes.slice(0, 1)) {
         await stage.upgrade({ groupDefaults });
-        await stage.untilCondition(groups, 'Available', cause);
+        await stage.untilCondition(groups, condition, cause);
         await stage.upgrade({ groupDefaults: {} });
         await stage.settle();
       }
