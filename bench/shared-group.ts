@@ -1,12 +1,12 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AssignmentDocument, encodeAssignment } from '../common/assignment/document.ts';
 import { cdnName, groupName, monitorName } from '../common/ids.ts';
+import { temporaryFolder } from '../common/testing/folders.ts';
 import { writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
 import { spawnBuiltMonitor } from './built-monitor.ts';
@@ -87,17 +87,16 @@ export async function measureSharedGroup(options: SharedGroupOptions): Promise<M
       profile: { connectionTimeoutMs: checkMs * 2, thresholds: { loadavg: '25.0' } },
     },
   });
-  const folder = await mkdtemp(join(tmpdir(), 'bench-group-'));
+  using folder = temporaryFolder();
   const members: Member[] = [];
   try {
     for (let number = 0; number < options.monitors; number++)
-      members.push(await startMember(cdn, folder, options, number));
+      members.push(await startMember(cdn, folder.path, options, number));
     await untilAllKnow(members, START_LIMIT_INTERVALS * intervalMs + 60_000);
     return await measure(members, options.measureMs);
   } finally {
     await Promise.all(members.map(ended));
     await cdn.close();
-    await rm(folder, { recursive: true, force: true });
   }
 }
 

@@ -17,11 +17,6 @@ const FQDN = 'edge-1.cdn.test';
 
 const failureOf = (outcome: FetchOutcome) => (outcome.kind === 'failure' ? outcome.failure : assert.fail());
 
-function folderOf(t: TestContext): string {
-  const folder = testFolder(t);
-  return folder;
-}
-
 /** The URL of a cache with this certificate. */
 async function cacheWith(t: TestContext, { cert, key }: Certificates): Promise<string> {
   const server = createServer({ cert, key }, (_request, response) => response.end('ok'));
@@ -41,7 +36,7 @@ describe('the authorities of caches', { concurrency: true }, () => {
   it('are read again when their file is replaced; the last good ones stay if it is broken', async (t) => {
     const [right, other] = [makeCertificates(t, FQDN), makeCertificates(t, FQDN)];
     const url = await cacheWith(t, right);
-    const folder = folderOf(t);
+    const folder = testFolder(t);
     const file = join(folder, 'ca.pem');
     writeFileSync(file, other.ca);
     const [authorities, settings] = [new CacheTls(), { ...NO_FILES, cachePollingCaFile: file }];
@@ -83,7 +78,7 @@ describe('the authorities of caches', { concurrency: true }, () => {
     ['no certificate', 'garbage', /it contains no PEM certificate/],
   ] as const) {
     it(`a file that is ${what} refuses the settings`, async (t) => {
-      const folder = folderOf(t);
+      const folder = testFolder(t);
       const [config, opsCfg, ca] = ['tm.cfg', 'to.cfg', 'ca.pem'].map((name) => join(folder, name));
       assert.ok(config && opsCfg && ca);
       if (content !== null) writeFileSync(ca, content);
@@ -105,7 +100,7 @@ it('a client certificate is sent, and only a usable one replaces it', async (t) 
   );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
-  const [tls, file] = [new CacheTls(), join(folderOf(t), 'client.pem')];
+  const [tls, file] = [new CacheTls(), join(testFolder(t), 'client.pem')];
   const poll = () =>
     fetchOver(connectTo(t, `https://127.0.0.1:${portOf(server)}/`, { secureContext: () => tls.context }));
   const load = ({ cert, key }: { cert: string; key: string }) => {

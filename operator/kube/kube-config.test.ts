@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { describe, type TestContext, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { KubeConfig, type User } from '@kubernetes/client-node';
 import { testFolder } from '../../common/testing/folders.ts';
 import { findCluster, KubeConfigCredentials } from './kube-config.ts';
@@ -12,11 +12,6 @@ function credentialsOf(user: Partial<User>, cluster: object = {}): KubeConfigCre
   const config = new KubeConfig();
   config.loadFromClusterAndUser({ ...CLUSTER, ...cluster }, { name: 'u', ...user });
   return new KubeConfigCredentials(config);
-}
-
-async function directoryOf(t: TestContext): Promise<string> {
-  const directory = testFolder(t);
-  return directory;
 }
 
 describe('a kubeconfig', () => {
@@ -69,7 +64,7 @@ describe('a kubeconfig', () => {
   });
 
   test('with a command gets a new token when the server refuses the old one', async (t) => {
-    const directory = await directoryOf(t);
+    const directory = testFolder(t);
     const token = path.join(directory, 'token');
     const exec = {
       apiVersion: 'client.authentication.k8s.io/v1',
@@ -101,7 +96,7 @@ describe('a kubeconfig', () => {
   }
 
   test('keeps its connections while the files do not change, and opens new ones for a new CA', async (t) => {
-    const caFile = path.join(await directoryOf(t), 'ca.crt');
+    const caFile = path.join(testFolder(t), 'ca.crt');
     await writeFile(caFile, 'one');
     const credentials = credentialsOf({ token: 't' }, { caFile });
     const { tls } = await credentials.access();
@@ -131,7 +126,7 @@ describe('a cluster is found', () => {
     });
 
   test('in the files that KUBECONFIG names, even in a pod; the first file decides', async (t) => {
-    const directory = await directoryOf(t);
+    const directory = testFolder(t);
     const files = ['a', 'b'].map((name) => path.join(directory, name));
     for (const file of files) await writeFile(file, fileOf(path.basename(file)));
     const environment = { KUBECONFIG: files.join(path.delimiter), KUBERNETES_SERVICE_HOST: '198.19.0.1' };
