@@ -39,7 +39,7 @@ export interface Rules extends Omit<VerdictRules, 'longestTimeoutMs'> {
   readonly hasNat: boolean;
   /** Keyed by monitor. The others are `distributed`. */
   readonly modes: Readonly<Record<string, Mode>>;
-  /** The monitors that hold no snapshot back, like Go's and the first releases. */
+  /** The monitors that hold no snapshot back, like Go's. */
   readonly unguarded: readonly string[];
   /** Each monitor's clock is wrong by up to this much. */
   readonly clockErrorMs: number;

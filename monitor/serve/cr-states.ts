@@ -155,10 +155,10 @@ function headOf({ monitored, verdict }: PublishedCache, index: number, hasFindin
   return `${key}:{${flags},"status":${htmlSafeString(status)},${findings}`;
 }
 
-/** Sends only the facts that the text has too, so that current and older peers decide alike. */
+/** Sends only the facts that the text has too, so that a verdict counts like the same one from a Go monitor. */
 function findingsText(cause: Cause): string {
   const { hold, isTooSlow: _slow, isOnlySlow: _onlySlow, isDenied: _denied, ...facts } = findingsOf(cause);
-  // The text has whole seconds, and peers that read it must end the hold at the same time.
+  // Peers end the hold at the time that the text shows, which has whole seconds.
   const rounded = hold && { ...hold, untilMs: Math.round(hold.untilMs / 1000) * 1000 };
   const sent: SentFindings = { ...facts, hold: rounded, cause: explain(cause) };
   return `"findings":${JSON.stringify(sent)},`;
