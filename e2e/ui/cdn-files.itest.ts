@@ -8,6 +8,7 @@ import { until } from '../../common/testing/waiting.ts';
 import { MonitorChild } from '../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
 import { browserOf, desktop, missingBrowser, openPage } from './browser.ts';
+import { shows } from './testing/page-checks.ts';
 
 test('a cache without an exporter shows the time of its service URL, and no load', {
   skip: missingBrowser ?? false,
@@ -29,5 +30,7 @@ test('a cache without an exporter shows the time of its service URL, and no load
   await page
     .locator('.facts div', { hasText: /^Service URLanswered in [\d.]+ s$/ })
     .waitFor({ state: 'attached' });
+  // The response time comes from the table, which may be older than the details.
+  await shows(page, '.now div', /^Response[\d.]+ s$/);
   assert.match((await page.locator('.now div').allTextContents()).join(), /^Response[\d.]+ s,Load–,Sending–/);
 });
