@@ -155,7 +155,7 @@ function headOf({ monitored, verdict }: PublishedCache, index: number, hasFindin
   return `${key}:{${flags},"status":${htmlSafeString(status)},${findings}`;
 }
 
-/** Sends only the facts that the text has too, so that a verdict counts like the same one from a Go monitor. */
+/** Sends the same facts as the last release, so that a verdict counts alike from either. */
 function findingsText(cause: Cause): string {
   const { hold, isTooSlow: _slow, isOnlySlow: _onlySlow, isDenied: _denied, ...facts } = findingsOf(cause);
   // Peers end the hold at the time that the text shows, which has whole seconds.
