@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from 'js-yaml';
+import { parseStatuses, passesStatus } from '../../common/snapshot/service-statuses.ts';
 import { readProjectFile } from '../../scripts/project-files.ts';
 import { codeIn } from './markdown.ts';
 
@@ -46,6 +47,14 @@ for (const page of ['README.md', 'docs/guides/cdn-file.md', 'docs/guides/cdn-fil
       const inService = Object.values(caches).filter(({ status }) => status === undefined).length;
       assert.ok(100 * (inService - 1) >= profiles.default['health.min.available.percent'] * inService, name);
     }
+  });
+
+  test(`the health locations of nginx, Varnish and Squid pass the profile in ${page}`, () => {
+    const wanted = /^ +health\.service\.status: ([^#\n]+)/m.exec(readProjectFile(page))?.[1] ?? '';
+    const answers = [...readProjectFile(RECIPE).matchAll(/(?:return |synth\(|deny_info )(\d{3})/g)];
+    assert.equal(answers.length, 3);
+    for (const [line, status] of answers)
+      assert.ok(passesStatus(parseStatuses(wanted), Number(status)), line);
   });
 
   test(`the cachegroups in ${page} have a place on the map`, () => {
