@@ -66,6 +66,7 @@ describe('health.service.url', () => {
     assert.deepEqual(serviceWith(' 3XX, 200 204,'), { url: 'u', statuses: ['200', '204', '3xx'] });
     assert.deepEqual(serviceWith('404, 200 - 399'), { url: 'u', statuses: ['200-399', '404'] });
     assert.deepEqual(serviceWith(''), { url: 'u' });
+    assert.deepEqual(serviceWith('', ' up '), { url: 'u', body: ' up ' });
     for (const status of ['ok', 99, '299-200', '200-600', '2xx-3xx', '200-', ','])
       assert.throws(() => serviceWith(status), /health\.service\.status.*a list of status codes/);
   });

@@ -39,6 +39,8 @@ export interface Key {
   readonly isSecret?: true;
   /** It also takes a list, which counts as its items separated by commas. */
   readonly isList?: true;
+  /** Every space in its value counts, also at the ends. */
+  readonly isVerbatim?: true;
 }
 
 /** The keys of one part of the file. */
@@ -264,11 +266,10 @@ export const PROFILE_KEYS: Keys = {
         ),
         isList: true,
       },
-      'health.service.body': valid(
-        'A text that must be in the first 64 KiB of the body.',
-        'a text',
-        (text) => text !== '',
-      ),
+      'health.service.body': {
+        ...valid('A text that must be in the first 64 KiB of the body.', 'a text', (text) => text !== ''),
+        isVerbatim: true,
+      },
       'health.service.host': template(
         'The Host header and TLS name of the service URL.',
         'a host name',

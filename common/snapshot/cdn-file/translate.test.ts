@@ -159,9 +159,28 @@ parameters:
       );
   });
 
-  it('keeps the tabs in a value', () => {
-    const [profile] = configOf(edit('threshold.loadavg: 25', 'service.body:\t"a\tb"')).profiles.values();
-    assert.equal(profile?.service?.body, 'a\tb');
+  it('keeps health.service.body as written', () => {
+    for (const [written, body] of [
+      ['\t"a\tb"', 'a\tb'],
+      [' " healthy"', ' healthy'],
+      [" 'up '", 'up '],
+      [' "up\\n"', 'up\n'],
+      [' "state\u00A0: up"', 'state\u00A0: up'],
+      [' 007', '007'],
+      [' |\n      {\n      \t"up": true\n      }', '{\n\t"up": true\n}'],
+    ]) {
+      const [profile] = configOf(edit('threshold.loadavg: 25', `service.body:${written}`)).profiles.values();
+      assert.equal(profile?.service?.body, body);
+    }
+  });
+
+  it('merges two << unless they give a key different values', () => {
+    const anchors = 'x-a: &a { port: 80, status: REPORTED }\nx-b: &b { port: 80, status: ADMIN_DOWN }\n';
+    const merging = (keys: string): string => anchors + edit('eth0 }', `eth0, ${keys} }`);
+    for (const keys of ['<<: [*b, *a]', '<<: *a, <<: *b, status: ADMIN_DOWN', '<<: { port: 80 }, <<: *b'])
+      assert.equal(configOf(merging(keys)).caches.get(cacheName('edge-1'))?.status, 'ADMIN_DOWN');
+    for (const keys of ['<<: *a, <<: *b', '<<: *b, <<: *a'])
+      assert.match(problemsOf(merging(keys)).join(), /^line 15: two << .* on lines [12] and [12]; write <</);
   });
 
   it('can have 20,000 caches', async () => {

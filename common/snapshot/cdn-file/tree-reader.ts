@@ -7,7 +7,7 @@ import { withoutCredentialsInText } from '../../url-credentials.ts';
 import { HEADER_ADVICE, isMeantAsHeader, withoutHeaderValue } from '../poll-headers.ts';
 import { MAX_CACHES } from './cdn-file.ts';
 import { isName, type Key, type Keys, NAME_RULE, type Value } from './keys.ts';
-import { type Entry, YamlError, type YamlNode } from './yaml-tree.ts';
+import { type Entry, withPlainSpaces, YamlError, type YamlNode } from './yaml-tree.ts';
 
 /** Reading stops at this many problems. */
 const MAX_PROBLEMS = 10;
@@ -120,10 +120,11 @@ const isEmpty = (node: YamlNode): boolean =>
   node.kind === 'list' ? node.items.length === 0 : node.kind === 'text' && node.text === null;
 
 function textOf(node: YamlNode, key: Key): string | null {
-  if (node.kind === 'text') return node.text?.trim() ?? null;
+  if (node.kind === 'text')
+    return key.isVerbatim || node.text === null ? node.text : withPlainSpaces(node.text).trim();
   if (node.kind !== 'list' || !key.isList) return null;
   const texts = node.items.map((item) => (item.kind === 'text' ? item.text : null));
-  return texts.includes(null) ? null : texts.join(',');
+  return texts.includes(null) ? null : withPlainSpaces(texts.join(','));
 }
 
 const brokenRule = (text: string, rule: string): string =>

@@ -1,4 +1,5 @@
 /** Parses YAML into a tree that knows its lines. Values stay text, so `no`, `010` and `1.10` are never misread. */
+import { isDeepStrictEqual } from 'node:util';
 import { EVENT_ID, type Event, getScalarValue, parseEvents, SCALAR_STYLE, YAMLException } from 'js-yaml';
 import { MAX_FILE_BYTES } from './cdn-file.ts';
 
@@ -34,21 +35,29 @@ const ITEM = /\r\n?|[\n,[\]{]|[-?][ \t\u00A0]/g;
 const MAX_ITEMS = 700_000;
 
 /** The indentation of a line between braces, if it has a tab or the line closes them. */
-const INDENT_IN_BRACES = /(?<=[{[,][ \t]*(?:#.*)?\n) *\t[ \t]*|^[ \t]{0,15}(?=[}\]])/gm;
+const INDENT_IN_BRACES =
+  /(?<=[{[,][ \t\u00A0]*(?:#.*)?\n)[ \u00A0]*\t[ \t\u00A0]*|^[ \t\u00A0]{0,15}(?=[}\]])/;
+
+/** A value on the lines below `key: |` or `key: >`. Its braces are only text. */
+const BLOCK_VALUE = /^(?<indent> *)[\w.]+: +[|>].*(?:\n+\k<indent> .*)*/;
+
+const BLOCK_OR_INDENT = new RegExp(`${BLOCK_VALUE.source}|${INDENT_IN_BRACES.source}`, 'gm');
+
+/** Text that was copied from a web page may have no-break spaces. */
+export const withPlainSpaces = (text: string): string => text.replaceAll('\u00A0', ' ');
 
 /** @throws YamlError */
 export function parseYaml(text: string): YamlNode {
   refuseManyItems(text);
-  // Text that was copied from a web page may have no-break spaces.
-  const source = text
+  const written = text
     .replace(/^\uFEFF/, '')
     .replace(/\r\n?/g, '\n')
-    .replaceAll('\u00A0', ' ')
-    .replace(INDENT_IN_BRACES, ' '.repeat(16));
+    .replace(BLOCK_OR_INDENT, (found, indent?: string) => (indent === undefined ? ' '.repeat(16) : found));
+  const source = withPlainSpaces(written);
   // js-yaml refuses tabs between braces. Values keep theirs, because they are read from `source`.
   const withoutTabs = source.replace(/\S.*/g, (line) => line.replaceAll('\t', ' '));
   try {
-    return new TreeBuilder(source, parseEvents(withoutTabs, {})).document();
+    return new TreeBuilder(source, written, parseEvents(withoutTabs, {})).document();
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     const index = error.mark?.line ?? 0;
@@ -73,6 +82,8 @@ function adviceFor(line: string): string {
 
 class TreeBuilder {
   readonly #source: string;
+  /** `#source` with its no-break spaces, which count between quotes. */
+  readonly #written: string;
   readonly #events: readonly Event[];
   readonly #anchors = new Map<string, { readonly node: YamlNode; readonly size: number }>();
   #next = 0;
@@ -82,8 +93,9 @@ class TreeBuilder {
   /** The characters that aliases have repeated so far. */
   #repeated = 0;
 
-  constructor(source: string, events: readonly Event[]) {
+  constructor(source: string, written: string, events: readonly Event[]) {
     this.#source = source;
+    this.#written = written;
     this.#events = events;
   }
 
@@ -131,8 +143,11 @@ class TreeBuilder {
     if (event.type === EVENT_ID.SEQUENCE) return { kind: 'list', items: this.#untilEnd(() => this.#node()) };
     if (event.type === EVENT_ID.MAPPING)
       return { kind: 'map', entries: merged(this.#untilEnd(() => this.#entry())) };
-    const text = getScalarValue(this.#source, event);
     this.#moveTo(event.valueEnd);
+    if (event.style === SCALAR_STYLE.SINGLE_QUOTED || event.style === SCALAR_STYLE.DOUBLE_QUOTED)
+      return { kind: 'text', text: getScalarValue(this.#written, event) };
+    // The line break that ends a block belongs to the file, and a health page may not have one.
+    const text = getScalarValue(this.#source, event).replace(/\n$/, '');
     return event.style === SCALAR_STYLE.PLAIN && /^(|~|null)$/i.test(text)
       ? NO_VALUE
       : { kind: 'text', text };
@@ -163,18 +178,41 @@ class TreeBuilder {
   }
 }
 
-/** Replaces `<<: *anchor` with the entries that the mapping does not have itself. */
+/**
+ * Replaces `<<: *anchor` with the entries that the mapping does not have itself. YAML parsers disagree on which of
+ * two `<<` wins, so they must not give a key different values.
+ */
 function merged(entries: readonly Entry[]): readonly Entry[] {
   const merges = entries.filter(({ key }) => key === '<<');
   if (merges.length === 0) return entries;
   const all = entries.filter(({ key }) => key !== '<<');
-  const keys = new Set(all.map(({ key }) => key.toLowerCase()));
-  for (const { line, value } of merges) {
-    for (const source of value.kind === 'list' ? value.items : [value]) {
-      if (source.kind !== 'map') throw new YamlError(line, '<< must be followed by the alias of a mapping');
-      for (const entry of source.entries) if (!keys.has(entry.key.toLowerCase())) all.push(entry);
-      for (const { key } of source.entries) keys.add(key.toLowerCase());
+  const ownKeys = new Set(all.map(({ key }) => key.toLowerCase()));
+  const taken = new Map<string, Entry>();
+  for (const merge of merges) {
+    const offered = offeredBy(merge, ownKeys);
+    for (const entry of offered) {
+      const first = taken.get(entry.key.toLowerCase());
+      if (first === undefined) all.push(entry);
+      else if (!isDeepStrictEqual(first.value, entry.value))
+        throw new YamlError(
+          merge.line,
+          `two << give a key different values, on lines ${first.line} and ${entry.line}; write <<: [*first, *second], where the first wins`,
+        );
     }
+    for (const entry of offered) taken.set(entry.key.toLowerCase(), entry);
   }
   return all;
+}
+
+/** Returns the entries of one `<<`, without `ownKeys`. In a list of aliases, the first that has a key wins. */
+function offeredBy({ line, value }: Entry, ownKeys: ReadonlySet<string>): readonly Entry[] {
+  const seen = new Set<string>();
+  return (value.kind === 'list' ? value.items : [value]).flatMap((source) => {
+    if (source.kind !== 'map') throw new YamlError(line, '<< must be followed by the alias of a mapping');
+    const added = source.entries.filter(
+      ({ key }) => ![ownKeys, seen].some((keys) => keys.has(key.toLowerCase())),
+    );
+    for (const { key } of added) seen.add(key.toLowerCase());
+    return added;
+  });
 }
