@@ -11,7 +11,7 @@ import {
   withSharedStrings,
 } from './decode-servers.ts';
 import type { CacheServer, MonitoringConfig } from './monitoring.ts';
-import type { MonitorParameter, ParameterValue } from './parameters.ts';
+import { FILE_DEFAULTS, type MonitorParameter, type ParameterValue } from './parameters.ts';
 import { isMeantAsHeader, withoutHeaderValue } from './poll-headers.ts';
 
 /** Marks a monitoring config that was made from a CDN file, and so has no delivery services. */
@@ -68,6 +68,8 @@ export function decodeMonitoringBytes(bytes: Buffer): MonitoringConfig {
 function decode(value: unknown, shared: StringInterner): MonitoringConfig {
   try {
     const top = new Fields(value, '');
+    const isFromFile = isJsonObject(value) && value[FROM_CDN_FILE] === true;
+    const readProfile = (profile: Fields) => decodeProfile(profile, isFromFile ? FILE_DEFAULTS : {});
     const each = <Item>(key: string, read: (fields: Fields) => Item): Item[] =>
       top.list(key).map((item, index) => read(new Fields(item, `${key}[${index}]`)));
     const caches = top
@@ -81,11 +83,11 @@ function decode(value: unknown, shared: StringInterner): MonitoringConfig {
       caches: mapBy(caches, (cache) => cache.name),
       monitors: mapBy(each('trafficMonitors', decodeMonitor), (monitor) => monitor.name),
       cachegroups: new Map(each('cacheGroups', decodeCachegroup)),
-      profiles: mapBy(each('profiles', decodeProfile), (profile) => profile.name),
+      profiles: mapBy(each('profiles', readProfile), (profile) => profile.name),
       deliveryServices: mapBy(each('deliveryServices', decodeDeliveryService), (service) => service.xmlId),
       topologies: new Map(top.entries('topologies').map(decodeTopology)),
       parameters: decodeParameters(top.entries('config')),
-      ...(isJsonObject(value) && value[FROM_CDN_FILE] === true && { isFromFile: true }),
+      ...(isFromFile && { isFromFile }),
     };
   } catch (error) {
     if (!(error instanceof FieldError)) throw error;

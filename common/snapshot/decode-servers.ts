@@ -199,12 +199,17 @@ const unescapeBuffer = (text: string): Buffer =>
  * Decodes one element of `profiles`. The keys of `parameters` are data, so they are case-sensitive and null is a
  * wrong type.
  *
+ * @param defaults the values of parameters that the profile leaves out
  * @throws FieldError naming the parameter
  */
-export function decodeProfile(profile: Fields): Profile {
+export function decodeProfile(
+  profile: Fields,
+  defaults: Partial<Record<CacheParameter, number>> = {},
+): Profile {
   const name = profile.string('name');
   profile.setName(name);
-  const parameters = new Map(profile.entries('parameters'));
+  const given = new Map(profile.entries('parameters'));
+  const parameters = new Map([...Object.entries(defaults), ...given]);
   const placeOf = (key: string) => `${profile.place('parameters')}[${JSON.stringify(key)}]`;
 
   const text = (key: CacheParameter): string => {
@@ -261,6 +266,6 @@ export function decodeProfile(profile: Fields): Profile {
     historyCount: integerPart('history.count'),
     thresholds: decodeThresholds(parameters, placeOf),
     ...(protection.length > 0 && { protection: Object.fromEntries(protection) }),
-    parameterNames: Array.from(parameters.keys(), withoutHeaderValue),
+    parameterNames: Array.from(given.keys(), withoutHeaderValue),
   };
 }

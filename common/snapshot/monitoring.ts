@@ -103,11 +103,11 @@ export interface Profile {
   readonly pollingType: string;
   /** `health.connection.timeout` in ms as given; 0 means 2000. */
   readonly connectionTimeoutMs: number;
-  /** `history.count` as given; 0 means 1. */
+  /** `history.count` as given, or its default in a CDN file; 0 means 1. */
   readonly historyCount: number;
   /** `health.threshold.<stat>` in the order of the document. */
   readonly thresholds: readonly Threshold[];
-  /** The values as given, so that an invalid one does not refuse the config. Absent if none is set. */
+  /** The values as given, so that an invalid one does not refuse the config. Absent if none is set or has a default. */
   readonly protection?: Readonly<Partial<Record<ProtectionParameter, unknown>>>;
   /** The names of all parameters in the document, including unused ones. */
   readonly parameterNames?: readonly string[];

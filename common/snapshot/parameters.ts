@@ -90,6 +90,9 @@ export const CACHE_PARAMETERS = [
   ...PROTECTION_PARAMETERS,
 ] as const;
 
+/** The values of a profile in a CDN file that leaves them out. With Traffic Ops each is 1, as for Go monitors. */
+export const FILE_DEFAULTS = { 'health.fall': 3, 'health.rise': 2, 'history.count': 5 } as const;
+
 export type MonitorParameter = (typeof MONITOR_PARAMETERS)[number];
 export type CacheParameter = (typeof CACHE_PARAMETERS)[number];
 export type ProtectionParameter = (typeof PROTECTION_PARAMETERS)[number];

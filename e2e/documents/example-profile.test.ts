@@ -20,7 +20,6 @@ function profileIn(page: string): readonly string[] {
 }
 
 interface Example {
-  readonly profiles: { readonly default: { readonly 'health.min.available.percent': number } };
   readonly cachegroups: Readonly<
     Record<
       string,
@@ -41,12 +40,9 @@ const exampleIn = (page: string): Example =>
 for (const page of ['README.md', 'docs/guides/cdn-file.md', 'docs/guides/cdn-file-in-production.md']) {
   test(`${page} has the profile of ${RECIPE}`, () => assert.deepEqual(profileIn(page), recipe));
 
-  test(`the minimum in ${page} lets a threshold take one cache of each cachegroup down`, () => {
-    const { profiles, cachegroups } = exampleIn(page);
-    for (const [name, { caches }] of Object.entries(cachegroups)) {
-      const inService = Object.values(caches).filter(({ status }) => status === undefined).length;
-      assert.ok(100 * (inService - 1) >= profiles.default['health.min.available.percent'] * inService, name);
-    }
+  test(`the default minimum lets a threshold take a cache in ${page} down`, () => {
+    const caches = Object.values(exampleIn(page).cachegroups).flatMap(({ caches }) => Object.values(caches));
+    assert.ok(caches.filter(({ status }) => status === undefined).length >= 2);
   });
 
   test(`the health locations of nginx, Varnish and Squid pass the profile in ${page}`, () => {

@@ -126,7 +126,7 @@ describe('a monitor with a CDN file', () => {
     const cdn = exampleIn('README.md')
       .replaceAll('192.0.2.', '127.68.3.')
       .replace(/(?<=\{hostname\})(:9100)?/g, `:${cachePort}`)
-      .replace('history.count', 'health.connection.timeout: 30s\n    $&');
+      .replace('health.threshold.loadavg', 'health.connection.timeout: 30s\n    $&');
     const file = folderFor(t)('cdn.yaml', `${cdn}\nparameters: { health.polling.interval: 300 }`);
     new MonitorChild(t, ['--cdn', file, '--listen', `127.0.0.1:${port}`]);
     await untilCodes(port, { 'edge-1': 200, 'edge-2': 200, 'edge-3': 503 });

@@ -32,7 +32,7 @@ test("the README's profile is that of the manual", () => {
   assert.deepEqual(profile, profileIn('docs/guides/cdn-file.md'));
   for (const name of ['health.polling.format', 'health.polling.url', 'health.service.url'])
     assert.equal(profile[name], recipeParameter(name));
-  assert.deepEqual([profile['health.fall'], profile['health.min.available.percent']], [3, 50]);
+  for (const name of Object.keys(profile)) assert.match(name, /\.(url|format|threshold\.\w+)$/);
 });
 
 test('the schema and the monitor agree about edits', () => {

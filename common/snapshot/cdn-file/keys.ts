@@ -6,6 +6,7 @@ import { splitUrl } from '../../url-credentials.ts';
 import {
   CACHEGROUPS_PREFIX,
   type CacheParameter,
+  FILE_DEFAULTS,
   HEADER_PREFIXES,
   isTimeStat,
   MEASURED_STATS,
@@ -277,13 +278,22 @@ export const PROFILE_KEYS: Keys = {
         (text) => isHost(text.replace(/:\d{1,5}$/, '')),
       ),
       'health.connection.timeout': duration('The timeout of a poll in ms. Default: 2000.', whole(1, 600_000)),
-      'history.count': number('Polls over which bandwidth is averaged. Default: 1.', whole(1, 1000)),
+      'history.count': number(
+        `Polls over which bandwidth is averaged. Default: ${FILE_DEFAULTS['history.count']}.`,
+        whole(1, 1000),
+      ),
       'health.min.available.percent': protection(
         'health.min.available.percent',
         'The share of a cachegroup that is kept available.',
       ),
-      'health.fall': protection('health.fall', 'Failed polls in a row that take a cache down. Default: 1.'),
-      'health.rise': protection('health.rise', 'Good polls in a row that bring it back. Default: 1.'),
+      'health.fall': protection(
+        'health.fall',
+        `Failed polls in a row that take a cache down. Default: ${FILE_DEFAULTS['health.fall']}.`,
+      ),
+      'health.rise': protection(
+        'health.rise',
+        `Good polls in a row that bring it back. Default: ${FILE_DEFAULTS['health.rise']}.`,
+      ),
       'health.hold.max.ms': protection(
         'health.hold.max.ms',
         'The longest hold after an overload. Default: 0, off.',

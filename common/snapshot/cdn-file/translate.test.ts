@@ -2,9 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cachegroupName, cacheName, monitorName, profileName } from '../../ids.ts';
+import { Fields } from '../../json/fields.ts';
 import { planProbes } from '../cache-probes.ts';
 import { decodeMonitoring } from '../decode-monitoring.ts';
+import { decodeProfile } from '../decode-servers.ts';
 import { loadCdnFile } from '../feed/load-cdn-file.ts';
+import { snapshotId } from '../guards/snapshot-id.ts';
+import type { MonitoringConfig } from '../monitoring.ts';
 import { MAX_CACHES } from './cdn-file.ts';
 import { EXAMPLE, withCaches } from './testing/examples.ts';
 import { translateCdnFile } from './translate.ts';
@@ -77,6 +81,33 @@ parameters:
       'peer.polling.keepalive': 'false',
       'distributed_polling.site.london': 'https://a.example.net,https://b.example.net',
     });
+  });
+
+  it('has defaults for damping and history, which Traffic Ops does not have', () => {
+    const valuesIn = ({ profiles }: MonitoringConfig) =>
+      Array.from(profiles.values(), ({ protection, historyCount }) => ({ ...protection, historyCount }));
+    assert.deepEqual(valuesIn(configOf(EXAMPLE)), [{ 'health.fall': 3, 'health.rise': 2, historyCount: 5 }]);
+    const explicit = edit(
+      'cachegroups:',
+      '    Health.Fall: 1\n    health.rise: 1\n    history.count: 1\ncachegroups:',
+    );
+    assert.deepEqual(valuesIn(configOf(explicit)), [{ 'health.fall': 1, 'health.rise': 1, historyCount: 1 }]);
+    const { protection, historyCount } = decodeProfile(new Fields({ name: 'EDGE' }, ''));
+    assert.deepEqual([protection, historyCount], [undefined, 0]);
+  });
+
+  it('has the ID that monitors of 0.5.0 give it, so that they do not see a differing copy', async () => {
+    for (const [keys, id] of [
+      ['', 'file-26057f9bee59f288'],
+      ['health.fall: 3', 'file-3a5f4ace5fe24023'],
+      ['health.rise: 1\n    history.count: 5\n    health.hold.max.ms: 1m', 'file-55f2e0b61f7e693e'],
+    ]) {
+      const { monitoring, crConfig } = await loadCdnFile(
+        edit('cachegroups:', `    ${keys}\ncachegroups:`),
+        OPTIONS,
+      );
+      assert.equal(snapshotId({ monitoring: monitoring.value, crConfig }), id);
+    }
   });
 
   it('lists the monitor that reads it, if it lists no other', () => {

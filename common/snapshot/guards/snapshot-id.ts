@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { MonitoringConfig } from '../monitoring.ts';
+import type { MonitoringConfig, Profile } from '../monitoring.ts';
 import type { Documents } from './poll-changes.ts';
 
 const fileIds = new WeakMap<MonitoringConfig, string>();
@@ -15,7 +15,7 @@ export const dateOfId = (id: string): number => Number(id);
 
 /** It leaves out passwords and the values of headers, because monitors serve it. */
 function contentHash({ caches, monitors, cachegroups, profiles, parameters }: MonitoringConfig): string {
-  const shown = [...profiles.values()].map(
+  const shown = Array.from(profiles.values(), withoutDefaults).map(
     ({ pollingAuthorization, pollingHeaders, parameterNames, service, ...profile }) => ({
       ...profile,
       thresholds: profile.thresholds.map((one) => JSON.stringify(one)).sort(),
@@ -30,4 +30,15 @@ function contentHash({ caches, monitors, cachegroups, profiles, parameters }: Mo
   const digest = createHash('sha256');
   for (const line of entries.map((one) => JSON.stringify(one)).sort()) digest.update(line);
   return digest.digest('hex').slice(0, 16);
+}
+
+/** Only what the file says counts, so that releases with other defaults give it the same ID. */
+function withoutDefaults(profile: Profile) {
+  const isGiven = (name: string): boolean => profile.parameterNames?.includes(name) ?? true;
+  const protection = Object.entries(profile.protection ?? {}).filter(([name]) => isGiven(name));
+  return {
+    ...profile,
+    historyCount: isGiven('history.count') ? profile.historyCount : 0,
+    protection: protection.length > 0 ? Object.fromEntries(protection) : undefined,
+  };
 }
