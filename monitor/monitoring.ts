@@ -25,6 +25,7 @@ import { MonitorNews } from './history/recording/monitor-news.ts';
 import type { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
+import type { OlderPeers } from './peers/older-peers.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
 import type { FollowedNames } from './pipeline/followed-names.ts';
 import { HoldFile } from './pipeline/hold-file.ts';
@@ -37,7 +38,7 @@ import { type PollTarget, planTargets } from './poll/poll-targets.ts';
 import type { ServedGroupsView } from './serve/served.ts';
 import type { Statistics } from './stats/statistics.ts';
 import { growIfLarge, scheduleGc } from './v8-tuning.ts';
-import { newCombinedStates, newExtraPolls, newPeering, newPolling } from './wiring.ts';
+import { newCombinedStates, newExtraPolls, newOlderPeers, newPeering, newPolling } from './wiring.ts';
 
 /** A snapshot, with the parts of its documents that a plan needs. */
 export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
@@ -61,6 +62,7 @@ export class Monitoring implements MonitorParts {
   readonly polling: PollProcessor;
   readonly states: CacheStates;
   readonly peering: Peering;
+  readonly olderPeers: OlderPeers;
   readonly combined: CombinedStates;
   readonly protectionLoop: ProtectionLoop;
   readonly history = new CdnHistory();
@@ -116,10 +118,17 @@ export class Monitoring implements MonitorParts {
     );
     this.snapshots = this.#newSync(fetchSnapshot);
     this.peering = newPeering(context, this);
+    this.olderPeers = newOlderPeers(context, this);
     this.combined = newCombinedStates(context, this);
     const holdFile = new HoldFile(() => settings().monitor.tmConfigBackupFile, logs.for('poll'));
     const intervalMs = (): number => this.#applied?.caches.parameters.healthIntervalMs ?? 0;
-    this.protectionLoop = new ProtectionLoop(this.states, this.combined, holdFile, intervalMs);
+    this.protectionLoop = new ProtectionLoop(
+      this.states,
+      this.combined,
+      holdFile,
+      intervalMs,
+      this.olderPeers,
+    );
     this.distributed = settings().monitor.distributedPolling ? this.#newDistributed(ownReport) : null;
     this.causes = new CauseRecorder({
       own: { name: self, startedMs, version, site: settings().monitor.site?.name ?? '' },
@@ -320,6 +329,7 @@ export class Monitoring implements MonitorParts {
         settings: settings().monitor,
         self: this.self,
         hostFamilies: familiesOfHost(),
+        olderPeers: this.olderPeers.names,
         assignment: this.distributed?.addresses.apply(this.distributed.sources) ?? null,
       });
       // The routes serve the documents as Traffic Ops sent them.

@@ -5,10 +5,12 @@ import type { MonitorContext, MonitorParts } from './fleet/context.ts';
 import type { DistributedMode } from './fleet/distributed-mode.ts';
 import { ExtraPolls } from './fleet/extra-polls.ts';
 import { Peering } from './fleet/peering/peering.ts';
+import { trafficOf } from './fleet/values/polled-values.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { CdnHistory } from './history/cdn-history.ts';
 import type { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { CombinedStates } from './peers/combined-states.ts';
+import { OlderPeers } from './peers/older-peers.ts';
 import { PollProcessor } from './pipeline/poll-processor.ts';
 
 interface Parts extends MonitorParts {
@@ -16,6 +18,7 @@ interface Parts extends MonitorParts {
   readonly history: CdnHistory;
   readonly causes: CauseRecorder;
   notifyPeers(): void;
+  applyAgain(): void;
 }
 
 export const newPolling = (context: MonitorContext, parts: Parts): PollProcessor =>
@@ -58,7 +61,8 @@ export function newPeering(context: MonitorContext, parts: Parts): Peering {
       if (caches.some((cache, index) => flagsOf(cache) !== before[index])) parts.notifyPeers();
     },
     onResult: (polled) => {
-      const stays = polled.outcome.kind === 'answer' ? polled.outcome.answer.stays : undefined;
+      const { stays, isOlder } = polled.outcome.kind === 'answer' ? polled.outcome.answer : {};
+      if (isOlder) parts.olderPeers.review(polled.monotonicMs);
       if (stays !== undefined) parts.combined.reviewMinimums(polled.endMs, stays);
       parts.distributed?.memberPolled(polled);
     },
@@ -74,6 +78,16 @@ export function newPeering(context: MonitorContext, parts: Parts): Peering {
   });
 }
 
+export const newOlderPeers = ({ logs }: MonitorContext, parts: Parts): OlderPeers =>
+  new OlderPeers({
+    answering: () => [
+      ...parts.peering.states.available.flatMap(({ name, answer }) => (answer.isOlder ? name : [])),
+      ...(parts.distributed?.peering.olderMembers ?? []),
+    ],
+    onChange: () => parts.applyAgain(),
+    log: logs.for('config'),
+  });
+
 export function newCombinedStates({ settings, onEvent }: MonitorContext, parts: Parts): CombinedStates {
   const { statPolling, distributedPolling } = settings().monitor;
   const { states, statistics, peering, history } = parts;
@@ -84,5 +98,10 @@ export function newCombinedStates({ settings, onEvent }: MonitorContext, parts: 
     onEvent,
     onChange: (cache, timeMs) => history.cacheChanged(cache, peering.states.available, timeMs),
     endHold: (cache, timeMs) => states.endHold(cache, 'overload', timeMs),
+    measure: (caches) => {
+      const values = parts.distributed?.values ?? null;
+      values?.watch();
+      return caches.map(({ state }) => trafficOf(values, state));
+    },
   });
 }

@@ -142,7 +142,7 @@ export class SimulatedTrafficOps {
       'health.fall': protection.fall,
       'health.rise': protection.rise,
       'health.hold.max.ms': protection.maxHoldMs,
-      'health.errors.max.percent': protection.maxErrorPercent,
+      'health.errors.max.percent': protection.maxErrorPercent ?? 0,
     };
   }
 
@@ -157,7 +157,7 @@ export class SimulatedTrafficOps {
       'health.polling.interval': 2 * rules.intervalMs,
       'peers.polling.interval': rules.peerIntervalMs,
       'tm.polling.interval': rules.snapshotIntervalMs,
-      'health.min.available.percent': rules.protection.cdnMinPercent,
+      'health.min.available.percent': rules.protection.cdnMinPercent ?? 0,
       ...(rules.groupsPerSite > 0 && Object.fromEntries(sites)),
     };
   }

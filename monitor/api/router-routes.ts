@@ -26,7 +26,12 @@ const serviceState = named(
 
 const crStates = object(
   { caches: map(cacheState, 'By host name.'), deliveryServices: map(serviceState, 'By XML ID.') },
-  { stays: list(stay, 'Only with `raw` in legacy mode, and only if there are any.') },
+  {
+    stays: list(stay, 'Only with `raw` in legacy mode, and only if there are any.'),
+    hasDefaults: boolean(
+      'Only with `TM-Findings`. Peers apply the default protections only while all monitors send it.',
+    ),
+  },
 );
 
 export const routerRoutes: readonly RouteDescription[] = [

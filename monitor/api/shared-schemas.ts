@@ -70,7 +70,7 @@ export const stay = named(
     { percent: number() },
     { untilMs: timeMs('The end') },
   ]),
-  'A minimum of available caches that stays in force because it was missed repeatedly.',
+  'A minimum of available caches that stays in force because it was missed repeatedly, or for a lack of room.',
 );
 
 export const loss = oneOf(

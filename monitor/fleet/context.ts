@@ -5,6 +5,7 @@ import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitorLogs } from '../log/logs.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
+import type { OlderPeers } from '../peers/older-peers.ts';
 import type { OtherSnapshots } from '../peers/other-snapshots.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
@@ -47,6 +48,7 @@ export interface MonitorParts {
   readonly links: Links;
   /** In distributed mode, its peers are the other members of this monitor's group. */
   readonly peering: Peering;
+  readonly olderPeers: OlderPeers;
   readonly snapshots: OtherSnapshots;
   readonly onNews: OnNews;
 }

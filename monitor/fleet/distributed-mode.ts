@@ -333,6 +333,7 @@ export class DistributedMode implements GroupNews {
       onMember: (...result) => this.#parts.peering.reported(...result),
       onNews: this.#parts.onNews,
       onProgress: this.#options.onProgress,
+      onOlder: () => this.#parts.olderPeers.review(monotonicNow()),
       onAnswer: (name, caches, timeMs) => {
         if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
       },

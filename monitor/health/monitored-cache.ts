@@ -33,7 +33,7 @@ export interface MonitoredCache extends HealthRules {
   readonly isFar?: true;
   /** Set for the format `none`. Its load and traffic of 0 are not measurements. */
   readonly hasNoPayload?: true;
-  /** Absent if its profile and the monitors' profile turn on no protection. */
+  /** Absent if all protections are off. */
   readonly protection?: Protection;
 }
 

@@ -50,8 +50,9 @@ export const hasSameFamilies = (a: Families, b: Families): boolean =>
   a.ipv4Available === b.ipv4Available && a.ipv6Available === b.ipv6Available;
 
 /**
- * Gives a verdict an overload as its cause, and names the overloaded families. Polls alternate between the
- * families, so without this a cache that fails over one would look dead after every other poll.
+ * Gives a verdict an overload as its cause, and lists the overloaded families. Polls alternate between the
+ * families, so without this a cache that fails over one would look dead after every other poll. Only then does
+ * the text name the family, and differ from that of the Go monitor.
  *
  * @param usable the families that are up or overloaded
  */
@@ -62,7 +63,9 @@ export function withOverload(verdict: Verdict, overload: Cause, usable: Families
     (family) => usable[`${family}Available`] && !isUpOver(verdict, family),
   );
   const findings = { ...before, overloadedOn };
-  const renamed = (text: string) => text.replace(familiesText(before), '') + familiesText(findings);
+  const serves = (family: Family): boolean => overloadedOn.includes(family) || isUpOver(verdict, family);
+  const note = serves('ipv4') && serves('ipv6') ? '' : familiesText(findings);
+  const renamed = (text: string) => text.replace(familiesText(before), '') + note;
   const [text, inner] = [renamed(statusText({ cause: overload })), explain(overload)];
   return { ...verdict, cause: described(text, findings, { ...inner, summary: renamed(inner.summary) }) };
 }
@@ -83,7 +86,7 @@ export function heldCause(hold: Hold, found: PollCause | null, nowMs: number): C
   );
 }
 
-/** Returns a text such as `; overloaded on IPv4 and IPv6`. */
+/** Returns a text such as `; overloaded on IPv4`. */
 function familiesText({ overload, overloadedOn = [] }: Findings): string {
   const names = overloadedOn.map((family) => (family === 'ipv4' ? 'IPv4' : 'IPv6')).join(' and ');
   return names && `; ${overload === 'unmeasured' ? 'serving' : 'overloaded'} on ${names}`;

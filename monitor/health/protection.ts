@@ -1,4 +1,4 @@
-/** Reads the parameters of docs/concepts/protections.md. */
+/** Reads the parameters of docs/concepts/protections.md. `default-protections.ts` fills in unset ones. */
 import type { MonitoringConfig, Profile } from '../../common/snapshot/monitoring.ts';
 import { PROTECTION_RANGES, type ProtectionParameter } from '../../common/snapshot/parameters.ts';
 import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
@@ -7,7 +7,7 @@ import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 export interface Protection {
   /** Overloaded caches stay available if fewer than this share of the cachegroup pass their thresholds. */
   readonly minPercent: number;
-  /** The same for all edge caches of the CDN. */
+  /** The same for all edge caches of the CDN. They also stay if the others have no room for their traffic. */
   readonly cdnMinPercent: number;
   /** The polls in a row that it takes to go down, and to come back. */
   readonly fall: number;
@@ -86,13 +86,19 @@ function readCdnMinimum({ parameters }: MonitoringConfig, warn: (warning: string
 /** Traffic Ops sends anything but a whole number as a string. */
 const DECIMAL = /^\s*(\d+(?:\.\d+)?)\s*(%?)\s*$/;
 
+/** Returns null if the parameter is missing or invalid. */
+export function validValue(name: ProtectionParameter, given: unknown): number | null {
+  const { min, max, isWhole } = PROTECTION_RANGES[name];
+  const [, digits, percentSign] = (typeof given === 'string' && DECIMAL.exec(given)) || [];
+  const value = typeof given === 'number' ? given : percentSign && isWhole ? Number.NaN : Number(digits);
+  return value >= min && value <= max && (!isWhole || Number.isInteger(value)) ? value : null;
+}
+
 /** Returns the lowest value, which turns the rule off, if the parameter is missing or invalid. */
 function readNumber(name: ProtectionParameter, given: unknown, warn: (warning: string) => void): number {
   const { min, max, isWhole } = PROTECTION_RANGES[name];
-  if (given === undefined) return min;
-  const [, digits, percentSign] = (typeof given === 'string' && DECIMAL.exec(given)) || [];
-  const value = typeof given === 'number' ? given : percentSign && isWhole ? Number.NaN : Number(digits);
-  if (value >= min && value <= max && (!isWhole || Number.isInteger(value))) return value;
+  const value = validValue(name, given);
+  if (value !== null || given === undefined) return value ?? min;
   const wanted = `${isWhole ? 'a whole number' : 'a number'} from ${min} to ${max}`;
   warn(
     `${name} is ${JSON.stringify(given).slice(0, 100)}, so it is ignored; set it in Traffic Ops to ${wanted}`,

@@ -11,6 +11,7 @@ import {
   type Phase,
   type VerdictSource,
 } from './cache-state.ts';
+import { HEALTHY } from './cause.ts';
 import { Damping, isProtected } from './damping.ts';
 import { type AvailabilityEvent, pollEvent } from './events.ts';
 import { type FamilyLoss, familyChange, isUpOver } from './family-events.ts';
@@ -20,11 +21,13 @@ import { LocalPolls, lastEvaluation } from './local-polls.ts';
 import { isPolledOver, type MonitoredCache } from './monitored-cache.ts';
 import { despiteOverload } from './overload.ts';
 import { type ParsedPoll, type PollerName, startMs } from './parsed-poll.ts';
+import { isInPayloadGap } from './payload-gap.ts';
 import { defersToHealthPolls, withHealthVitals } from './poller-precedence.ts';
 import { mayMissOverload } from './rough-rates.ts';
 import {
   checkPoll,
   DOWN,
+  isGood,
   judge,
   keptVerdict,
   onlineVerdict,
@@ -33,6 +36,7 @@ import {
   sharedVerdict,
   unansweredOver,
   type Verdict,
+  verdictAfter,
 } from './verdict.ts';
 
 // Caches share these objects, to save memory.
@@ -175,9 +179,9 @@ export class TrackedCache implements CacheState {
     if (poller === 'health') this.polls.wasOutdated = isOutdated;
     const effective = withHealthVitals(this.polls, poller, evaluation);
     const previous = this.firstHand ?? this.verdict;
-    const finding = isProtected(cache)
-      ? { cache, family, cause: checkPoll(cache, effective), before: previous }
-      : null;
+    const isInGap = isInPayloadGap(this, poll);
+    const cause = isInGap ? HEALTHY : checkPoll(cache, effective);
+    const finding = isProtected(cache) ? { cache, family, cause, before: previous } : null;
     const decides =
       !isOutdated &&
       !defersToHealthPolls(this, poller, effective) &&
@@ -196,14 +200,14 @@ export class TrackedCache implements CacheState {
     this.polls.judgedStartMs[family] = startMs(poll);
     const verdict =
       finding === null
-        ? judge(cache, family, effective, previous, rules.protocol)
+        ? verdictAfter(cache, family, isGood(cause), cause, previous, rules.protocol)
         : this.#damped.judge(finding, rules.protocol, poll.endMs);
     if (!isShared) this.#keepUnproven((one) => one !== family);
     if (!isShared) return this.#publish(poll, verdict, NO_LOST_PATH);
     this.firstHand = verdict;
     this.#lastFamily = family;
     this.#lastPoller = poller;
-    const hasFailed = evaluation.kind === 'error';
+    const hasFailed = evaluation.kind === 'error' && !isInGap;
     if (hasFailed !== this.#hasFailed[family]) this.#hasFailed = { ...this.#hasFailed, [family]: hasFailed };
     return NO_EFFECT;
   }

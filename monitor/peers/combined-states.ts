@@ -13,7 +13,7 @@ import { isUnmeasured } from '../health/overload.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
 import { clearedText, combine, detectedText, isDisputed, withOverrideCause } from './combine.ts';
-import { KeptVerdict, Minimums, verdictIfKept } from './minimum.ts';
+import { KeptVerdict, type Measure, Minimums, verdictIfKept } from './minimum.ts';
 import type { PeerAnswer, PeerVerdict } from './peer-answer.ts';
 import type { PeerChange, PeerStates } from './peer-states.ts';
 
@@ -90,6 +90,8 @@ export interface CombinedOptions {
   readonly onChange?: (cache: CombinedCache, timeMs: number) => void;
   /** Called to end the hold of a cache that passes its thresholds when a minimum stops keeping it. */
   readonly endHold?: (cache: CacheName, timeMs: number) => void;
+  /** Called only while a cache is overloaded. Without it, the minimums count only caches. */
+  readonly measure?: Measure<CombinedCache>;
 }
 
 /**
@@ -106,21 +108,24 @@ export class CombinedStates {
   readonly #onEvent: (event: AvailabilityEvent) => void;
   readonly #onChange: CombinedOptions['onChange'];
   readonly #endHold: CombinedOptions['endHold'];
+  readonly #measure: Measure<CombinedCache> | null;
   #caches = new Map<CacheName, CombinedCache>();
   #sorted: readonly CombinedCache[] = [];
-  #minimums = new Minimums<CombinedCache>([], null);
+  #minimums = new Minimums<CombinedCache>([], null, null);
   #protocol: HealthProtocol = 'optimistic';
   #revision = 0;
   #batch: Set<CacheName> | null = null;
   /** The held caches that stay available after their minimum has ended, each with the end of that wait. */
   readonly #releasing = new Map<CacheName, number>();
 
-  constructor({ peers, deliveryServices, isDistributed, onEvent, onChange, endHold }: CombinedOptions) {
+  constructor(options: CombinedOptions) {
+    const { peers, deliveryServices, isDistributed, onEvent, onChange, endHold, measure = null } = options;
     this.#peers = peers;
     this.localServices = deliveryServices;
     this.#onEvent = onEvent;
     this.#onChange = onChange;
     this.#endHold = endHold;
+    this.#measure = measure;
     this.deliveryServices = new CombinedServices(deliveryServices, peers, isDistributed);
   }
 
@@ -139,7 +144,7 @@ export class CombinedStates {
     });
     this.#caches = new Map(this.#sorted.map((cache) => [cache.monitored.name, cache]));
     keepOnly(this.#releasing, this.#caches);
-    this.#minimums = new Minimums(this.#sorted, this.#minimums);
+    this.#minimums = new Minimums(this.#sorted, this.#minimums, this.#measure);
     this.#update(this.#sorted, nowMs);
     const available = this.#sorted.filter(({ isAvailable }) => isAvailable).map(({ monitored }) => monitored);
     this.localServices.apply(deliveryServices, available, nowMs);
@@ -176,7 +181,7 @@ export class CombinedStates {
     this.#recombine([...caches.map(({ monitored }) => monitored.name), ...this.#releasing.keys()], nowMs);
   }
 
-  /** Returns the minimums that stay in force after relapses. Normally there are none. */
+  /** Returns the minimums that stay in force after relapses or a lack of room. Normally there are none. */
   stays(nowMs: number): readonly Stay[] {
     return this.#minimums.stays(nowMs);
   }

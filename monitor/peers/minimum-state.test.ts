@@ -8,15 +8,8 @@ it('a minimum does not stay in force for an extra hour if the clock is set back 
   const state = new MinimumState();
   state.adopt(HOUR_MS + 60_000, HOUR_MS);
   const isInForceAt = (nowMs: number): boolean => {
-    state.update(false, () => true, nowMs);
+    state.update(null, true, nowMs);
     return state.isInForce;
   };
   assert.deepEqual([isInForceAt(HOUR_MS), isInForceAt(0)], [true, false]);
-});
-
-it('a minimum searches its failing caches once when it ends, and not for each change during an outage', () => {
-  const state = new MinimumState();
-  let searches = 0;
-  for (const isMissed of [true, true, true, false, false]) state.update(isMissed, () => ++searches > 0, 0);
-  assert.equal(searches, 1);
 });

@@ -8,6 +8,12 @@ const RELAPSE_MS = 120_000;
 const RELAPSES = 2;
 const STAY_MS = 300_000;
 
+/** Monitors measure traffic at different moments, so a lack of room stays long enough to reach all of them. */
+const ROOM_STAY_MS = 10_000;
+
+/** What a pool is short of: caches that pass their thresholds, or room on them. */
+export type Shortage = 'caches' | 'room';
+
 /** Returns the valid stays in a member of another monitor's response. */
 export const readStays = (value: unknown): readonly Stay[] =>
   (Array.isArray(value) ? value : []).filter((row) => fits(stay, row));
@@ -18,7 +24,8 @@ export const readStays = (value: unknown): readonly Stay[] =>
  */
 export class MinimumState {
   isInForce = false;
-  isMissed = false;
+  /** Null while it is met. */
+  shortage: Shortage | null = null;
   /** It stays in force until then, even if it is met. */
   untilMs = 0;
   #relapses = 0;
@@ -27,17 +34,18 @@ export class MinimumState {
   /**
    * Returns true if `isInForce` has changed.
    *
-   * @param hasOverloads only called at its end, which can cause a relapse only if it takes a cache down
+   * @param hasOverloads its end can cause a relapse only if it takes a cache down
    */
-  update(isMissed: boolean, hasOverloads: () => boolean, nowMs: number): boolean {
-    const wasInForce = this.isInForce;
+  update(shortage: Shortage | null, hasOverloads: boolean, nowMs: number): boolean {
+    const [wasInForce, isMissed] = [this.isInForce, shortage !== null];
     if (isMissed && !wasInForce) this.#relapses = nowMs - this.#endedMs > RELAPSE_MS ? 0 : this.#relapses + 1;
-    if (this.isMissed && this.#relapses >= RELAPSES) this.untilMs = nowMs + STAY_MS;
+    if (this.shortage !== null && this.#relapses >= RELAPSES) this.untilMs = nowMs + STAY_MS;
+    if (shortage === 'room') this.adopt(nowMs + ROOM_STAY_MS, nowMs);
     // If the clock is set back, a stay would otherwise last that much longer.
     if (this.untilMs > nowMs + 2 * STAY_MS) this.untilMs = 0;
-    this.isMissed = isMissed;
+    this.shortage = shortage;
     this.isInForce = isMissed || nowMs < this.untilMs;
-    if (wasInForce && !this.isInForce) this.#endedMs = hasOverloads() ? nowMs : Number.NEGATIVE_INFINITY;
+    if (wasInForce && !this.isInForce) this.#endedMs = hasOverloads ? nowMs : Number.NEGATIVE_INFINITY;
     return this.isInForce !== wasInForce;
   }
 

@@ -13,6 +13,10 @@ import type { Verdict } from '../health/verdict.ts';
 import { combine } from './combine.ts';
 import { MinimumState } from './minimum-state.ts';
 import type { PeerVerdict } from './peer-answer.ts';
+import { hasRoom, type Traffic } from './room.ts';
+
+/** Measuring the room takes about a µs per cache, and is repeated no sooner than 50 times that. */
+const CACHES_PER_PAUSE_MS = 20;
 
 /** A cache as the rule sees it. */
 export interface Member {
@@ -44,20 +48,29 @@ export function verdictIfKept(
   return kept?.isAvailable && !hasSameFamilies(kept, agreed) ? { ...kept, cause: overloaded.cause } : null;
 }
 
+/** Returns the current traffic of these caches. */
+export type Measure<Cache> = (caches: readonly Cache[]) => readonly Traffic[];
+
 /** The REPORTED caches of a cachegroup, or all REPORTED edge caches of the CDN. */
 export class Pool<Cache extends Member = Member> {
   readonly scope: 'cachegroup' | 'cdn';
-  size = 0;
+  readonly caches: Cache[] = [];
   /** Keyed by percent, because its caches may have different profiles. */
   readonly minimums = new Map<number, MinimumState>();
   readonly failing = new Set<Cache>();
+  /** Those of `failing` that a minimum would keep. */
+  readonly overloaded = new Set<Cache>();
+  readonly #measure: Measure<Cache> | null;
+  #room = { isEnough: true, measuredMs: Number.NEGATIVE_INFINITY };
 
-  constructor(scope: Pool['scope']) {
+  /** @param measure null if only the number of caches counts */
+  constructor(scope: Pool['scope'], measure: Measure<Cache> | null = null) {
     this.scope = scope;
+    this.#measure = measure;
   }
 
   get passing(): number {
-    return this.size - this.failing.size;
+    return this.caches.length - this.failing.size;
   }
 
   /** Adds a minimum, with its state from the same pool in the previous snapshot. */
@@ -67,27 +80,47 @@ export class Pool<Cache extends Member = Member> {
 
   /** Returns true if a minimum has come into force or ended. */
   review(nowMs: number): boolean {
-    const hasOverloads = (): boolean => [...this.failing].some(({ ifKept }) => ifKept !== null);
     let hasChanged = false;
-    for (const [percent, state] of this.minimums)
-      if (state.update(100 * this.passing < percent * this.size, hasOverloads, nowMs)) hasChanged = true;
+    for (const [percent, state] of this.minimums) {
+      const isShort = 100 * this.passing < percent * this.caches.length;
+      const shortage = isShort ? 'caches' : this.#hasRoom(nowMs) ? null : 'room';
+      if (state.update(shortage, this.overloaded.size > 0, nowMs)) hasChanged = true;
+    }
     return hasChanged;
+  }
+
+  #hasRoom(nowMs: number): boolean {
+    const [measure, { caches, failing, overloaded }] = [this.#measure, this];
+    if (measure === null || overloaded.size === 0) return true;
+    if (Math.abs(nowMs - this.#room.measuredMs) < Math.floor(caches.length / CACHES_PER_PAUSE_MS))
+      return this.#room.isEnough;
+    const isEnough = hasRoom(
+      measure(caches.filter((cache) => !failing.has(cache))),
+      measure([...overloaded]),
+    );
+    this.#room = { isEnough, measuredMs: nowMs };
+    return isEnough;
   }
 }
 
 /** A minimum that is in force. */
 export interface Keeper {
-  readonly pool: Pool;
+  readonly pool: {
+    readonly scope: Pool['scope'];
+    readonly passing: number;
+    readonly caches: readonly Member[];
+  };
   readonly state: MinimumState;
 }
 
 /** The verdict on a cache that a minimum keeps available. */
 export class KeptVerdict implements Keeper {
-  readonly pool: Pool;
+  readonly pool: Keeper['pool'];
   readonly state: MinimumState;
   readonly #ifKept: Verdict;
   #verdict: Verdict;
   #passing = -1;
+  #shortage: MinimumState['shortage'] = null;
 
   constructor({ pool, state }: Keeper, ifKept: Verdict) {
     this.pool = pool;
@@ -97,16 +130,18 @@ export class KeptVerdict implements Keeper {
 
   /** A text such as `only 4 of 8 caches pass their thresholds`. */
   get #text(): string {
-    const { passing, size, scope } = this.pool;
-    const caches = scope === 'cdn' ? 'edge caches of the CDN' : 'caches';
-    const share = `${passing} of ${size} ${caches} pass their thresholds`;
-    return this.state.isMissed ? `only ${share}` : `${share}, but too few did in the last 5 min`;
+    const [{ passing, caches, scope }, { shortage }] = [this.pool, this.state];
+    if (shortage === 'room') return 'the other edge caches of the CDN have no room for its traffic';
+    const noun = scope === 'cdn' ? 'edge caches of the CDN' : 'caches';
+    const share = `${passing} of ${caches.length} ${noun} pass their thresholds`;
+    return shortage === 'caches' ? `only ${share}` : `${share}, but too few did in the last 5 min`;
   }
 
   /** It is built when it is read, because each change in a pool changes the text of all its kept caches. */
   get verdict(): Verdict {
-    if (this.#passing !== this.pool.passing) {
+    if (this.#passing !== this.pool.passing || this.#shortage !== this.state.shortage) {
       this.#passing = this.pool.passing;
+      this.#shortage = this.state.shortage;
       const { hold } = findingsOf(this.#ifKept.cause);
       const [held, keptBecause] = [hold ? heldUntilText(hold.untilMs) : '', this.#text];
       const text = statusText(this.#ifKept)
@@ -123,10 +158,11 @@ export class KeptVerdict implements Keeper {
 /** Counts the caches that pass their thresholds, in the CDN and in each cachegroup that has a minimum. */
 export class Minimums<Cache extends Member> {
   readonly #cachegroups = new Map<CachegroupName, Pool<Cache>>();
-  readonly #cdn = new Pool<Cache>('cdn');
+  readonly #cdn: Pool<Cache>;
 
   /** All caches count as passing until `update` is called for them. */
-  constructor(caches: readonly Cache[], before: Minimums<Cache> | null) {
+  constructor(caches: readonly Cache[], before: Minimums<Cache> | null, measure: Measure<Cache> | null) {
+    this.#cdn = new Pool('cdn', measure);
     for (const { monitored } of caches) {
       const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};
       const { cachegroup } = monitored.server;
@@ -136,7 +172,7 @@ export class Minimums<Cache extends Member> {
       }
       if (cdnMinPercent > 0) this.#cdn.require(cdnMinPercent, before === null ? undefined : before.#cdn);
     }
-    for (const { monitored } of caches) for (const pool of this.#poolsOf(monitored)) pool.size++;
+    for (const cache of caches) for (const pool of this.#poolsOf(cache.monitored)) pool.caches.push(cache);
   }
 
   /** Counts caches whose verdicts have changed. Returns the caches for which a minimum begins or ends by that. */
@@ -149,6 +185,8 @@ export class Minimums<Cache extends Member> {
         pools.add(pool);
         if (isFailing) pool.failing.add(cache);
         else pool.failing.delete(cache);
+        if (cache.ifKept !== null) pool.overloaded.add(cache);
+        else pool.overloaded.delete(cache);
       }
     }
     return reviewed([...pools], nowMs);

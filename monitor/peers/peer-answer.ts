@@ -29,6 +29,8 @@ export interface PeerAnswer {
   readonly lastPollMs?: number | null;
   /** Absent if there are none. */
   readonly stays?: readonly Stay[];
+  /** True for a monitor without the default protections, such as a Go monitor. */
+  readonly isOlder?: boolean;
 }
 
 /** The answer of a peer that has not responded, or whose response was unreadable. */
@@ -65,7 +67,13 @@ export function readPeerAnswer(body: Buffer): PeerAnswer {
     services.set(deliveryServiceId(id), readEntry('deliveryServices', id, serviceEntries[id], read));
   }
   const stays = readStays(document.raw('stays'));
-  return { caches, deliveryServices: services, ...(stays.length > 0 ? { stays } : {}) };
+  const isOlder = document.raw('hasDefaults') !== true;
+  return {
+    caches,
+    deliveryServices: services,
+    ...(stays.length > 0 && { stays }),
+    ...(isOlder && { isOlder }),
+  };
 }
 
 function readEntry<T>(place: string, name: string, value: unknown, read: (entry: PayloadFields) => T): T {

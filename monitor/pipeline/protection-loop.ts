@@ -3,12 +3,13 @@ import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import { ErrorOutliers, REVIEW_MS } from '../peers/error-outliers.ts';
+import type { OlderPeers } from '../peers/older-peers.ts';
 import { Recount } from '../peers/recount.ts';
 import type { HoldFile, Holds } from './hold-file.ts';
 
 /**
- * Runs the parts of docs/internals/protections.md that no poll triggers: it ends minimums, compares 5xx and saves
- * holds.
+ * Runs the parts of docs/internals/protections.md that no poll triggers: it ends minimums and the wait for older
+ * peers, compares 5xx and saves holds.
  */
 export class ProtectionLoop {
   readonly outliers: ErrorOutliers;
@@ -16,13 +17,21 @@ export class ProtectionLoop {
   readonly #combined: CombinedStates;
   readonly #file: HoldFile;
   readonly #recount: Recount;
+  readonly #olderPeers: OlderPeers | undefined;
   /** The caches that have had a hold, as of a `changeRevision`. */
   #held: { readonly revision: number; readonly caches: readonly CacheState[] } | null = null;
   /** The holds from before the start, until this monitor has its own verdicts. */
   #stored: Holds = new Map();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(states: CacheStates, combined: CombinedStates, file: HoldFile, healthIntervalMs: () => number) {
+  constructor(
+    states: CacheStates,
+    combined: CombinedStates,
+    file: HoldFile,
+    healthIntervalMs: () => number,
+    olderPeers?: OlderPeers,
+  ) {
+    this.#olderPeers = olderPeers;
     this.#recount = new Recount({ states, combined }, healthIntervalMs);
     this.outliers = new ErrorOutliers(states);
     this.#states = states;
@@ -50,8 +59,9 @@ export class ProtectionLoop {
 
   #tick(): void {
     if (this.#states.isComplete) this.#stored = new Map();
-    this.#combined.reviewMinimums(Date.now());
     const nowMs = monotonicNow();
+    this.#olderPeers?.review(nowMs);
+    this.#combined.reviewMinimums(Date.now());
     this.outliers.review(this.#combined.sorted, nowMs, Date.now(), this.#recount.isDue(nowMs));
     void this.#save();
   }

@@ -1,4 +1,5 @@
 import type { MonitorName } from '../../common/ids.ts';
+import { counted } from '../../common/message-text.ts';
 import { withHttpsPorts } from '../../common/snapshot/cr-config.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
@@ -13,6 +14,7 @@ import {
 } from '../fleet/plans/group-plan.ts';
 import type { Plan } from '../fleet/plans/plan.ts';
 import { planVerdicts } from '../fleet/plans/verdicts-plan.ts';
+import { withDefaultProtections } from '../health/default-protections.ts';
 import { missingFamilyWarnings, planHealth } from '../pipeline/cache-plan.ts';
 import { pollingParameters } from '../poll/polling-parameters.ts';
 import { parameterWarnings } from './parameter-warnings.ts';
@@ -30,6 +32,8 @@ export interface PlanInput {
   readonly hostFamilies: ReadonlySet<Family>;
   /** The assignment document, or null in legacy mode. */
   readonly assignment: AssignmentState | null;
+  /** The peers that the default protections wait for. */
+  readonly olderPeers?: readonly string[];
 }
 
 /**
@@ -38,9 +42,17 @@ export interface PlanInput {
  * @throws MissingAssignmentError in distributed mode, if there is no usable assignment
  */
 export function planMonitoring(input: PlanInput): Plan {
-  const { snapshot, crConfigServices, settings, self, hostFamilies, assignment } = input;
+  const { snapshot, crConfigServices, settings, self, hostFamilies, assignment, olderPeers = [] } = input;
   const monitoring = withHttpsPorts(snapshot);
-  const { health, targets, warnings } = planHealth({ ...snapshot, monitoring }, settings, crConfigServices);
+  const {
+    health: stated,
+    targets,
+    warnings,
+  } = planHealth({ ...snapshot, monitoring }, settings, crConfigServices);
+  const withDefaults = withDefaultProtections(stated.monitoredCaches, monitoring, settings.statPolling);
+  const isWaiting =
+    olderPeers.length > 0 && withDefaults.some((cache, at) => cache !== stated.monitoredCaches[at]);
+  const health = isWaiting ? stated : { ...stated, monitoredCaches: withDefaults };
   const parameters = pollingParameters(monitoring);
   const caches = { health, monitoring, crConfigServices, parameters, settings };
   const peerOptions = {
@@ -80,6 +92,10 @@ export function planMonitoring(input: PlanInput): Plan {
       ...unusableLimitWarnings(monitoring, health.monitoredCaches),
       ...missingFamilyWarnings(health.monitoredCaches, settings.cachePollingProtocol, hostFamilies),
       ...peerWarnings,
+      ...(isWaiting ? [waitingWarning(olderPeers)] : []),
     ],
   };
 }
+
+const waitingWarning = (peers: readonly string[]): string =>
+  `the default minimum of available caches and the default ejection for 5xx wait for the last Go monitor or older one to leave, because routers would flap; a peak can take all caches down until then; replace or upgrade ${counted(peers, 'monitor')}`;

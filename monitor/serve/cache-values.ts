@@ -1,12 +1,10 @@
 import {
   type CacheValues,
   isAnswered,
-  NO_VALUES,
-  ownValues,
-  prefersOwnValues,
   type Substitute,
   withCapacityOf,
 } from '../fleet/values/cache-values.ts';
+import { polledValues } from '../fleet/values/polled-values.ts';
 import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
 import type { Route } from './http/app.ts';
 import type { Served } from './served.ts';
@@ -23,21 +21,11 @@ export const watchingValues =
     return answer(request);
   };
 
-/** Returns the values of a cache's scheduled polls, whichever monitor sends them. */
-function polledValues(served: Served, state: CacheState): CacheValues {
-  const { name } = state.monitored;
-  // An ONLINE cache is no longer polled, but its last values would take a while to expire.
-  const received = (state.phase === 'online' ? null : served.groups?.values.of(name)) ?? NO_VALUES;
-  if (!isPolledLocally(state)) return received;
-  const own = ownValues(state);
-  return prefersOwnValues(state, received) ? withCapacityOf(own, received) : withCapacityOf(received, own);
-}
-
 /** Returns the values of a monitor that reaches a cache while its scheduled polls fail, or null. */
 export const substituteOf = (
   served: Served,
   state: CacheState,
-  polled = polledValues(served, state),
+  polled = polledValues(served.groups?.values ?? null, state),
 ): Substitute | null =>
   isAnswered(polled) || state.phase === 'online'
     ? null
@@ -47,7 +35,7 @@ export const substituteOf = (
 export function shownValues(served: Served, state: CacheState): ShownValues {
   const { name } = state.monitored;
   const { traffic } = served.statistics;
-  const polled = polledValues(served, state);
+  const polled = polledValues(served.groups?.values ?? null, state);
   const values = withCapacityOf(substituteOf(served, state, polled)?.values ?? polled, polled);
   if (state.monitored.hasNoPayload)
     return { ...values, loadAverage: null, kbps: null, isAnswered: isAnswered(values) };

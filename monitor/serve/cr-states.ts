@@ -140,8 +140,9 @@ export class CrStatesWriter {
         `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
     );
     const stays = staysForPeers?.() ?? [];
-    const end = stays.length === 0 ? '}' : `,"stays":${JSON.stringify(stays)}}`;
-    return Buffer.from(`},"deliveryServices":{${services.join(',')}}${end}`);
+    const staysText = stays.length === 0 ? '' : `,"stays":${JSON.stringify(stays)}`;
+    const forPeers = this.#hasFindings ? ',"hasDefaults":true' : '';
+    return Buffer.from(`},"deliveryServices":{${services.join(',')}}${staysText}${forPeers}}`);
   }
 }
 

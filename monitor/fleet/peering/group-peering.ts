@@ -55,6 +55,8 @@ export interface GroupPeeringOptions {
   /** Called after each request to a member of the own group, with its verdicts if the report has them. */
   readonly onMember?: (member: MonitorName, answer: PeerAnswer | null, sentMs: number) => void;
   readonly onNews?: OnNews | undefined;
+  /** Called after each answer of one of the `olderMembers`. */
+  readonly onOlder?: () => void;
   /** Called when `waitingReason` has changed. */
   readonly onProgress?: () => void;
   /** Called with internal errors. */
@@ -77,6 +79,7 @@ export class GroupPeering {
   /** Allows one warning per reason until a monitor answers. */
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
   readonly #members = new Map<MonitorName, MemberRecord>();
+  #olderMembers = new Set<MonitorName>();
   readonly #memberVerdicts = new MemberVerdicts();
   readonly #knownRuns = new KnownRuns();
   readonly #relays = new Relays();
@@ -134,6 +137,7 @@ export class GroupPeering {
       ]),
     );
     for (const map of [this.#members, this.#pathsMs]) keepOnly<string, unknown>(map, names);
+    this.#olderMembers = this.#olderMembers.intersection(names);
     this.#relays.keepOnly(names);
     this.#memberVerdicts.keepOnly(names);
     this.#knownRuns.keepOnly(names);
@@ -160,6 +164,11 @@ export class GroupPeering {
   waitingReason(): string | null {
     const names = this.#unpolled.size === 0 ? null : [...this.#unpolled].join(', ');
     return names && `some groups not asked yet: ${names}`;
+  }
+
+  /** The members whose last answer shows that they lack the default protections. */
+  get olderMembers(): Iterable<MonitorName> {
+    return this.#olderMembers;
   }
 
   member(name: MonitorName): Readonly<MemberRecord> {
@@ -294,6 +303,7 @@ export class GroupPeering {
     // One failed member does not make its group unreachable while there is another member to try.
     const hasOther = !verdicts.known.roster.isFailing(group);
     const isPartial = outcome.kind === 'report' && !outcome.isWhole;
+    if (!isPartial) this.#noteDefaults(member, polled);
     if (group !== this.#own?.name && (error === null ? !isPartial : !hasOther)) {
       this.states.store(polled);
       if (error !== null)
@@ -306,6 +316,13 @@ export class GroupPeering {
     if (this.#throttle.reset(group))
       this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
     this.#options.onAnswer(group, known, endMs);
+  }
+
+  #noteDefaults(member: MonitorName, { outcome }: PolledPeer<GroupName>): void {
+    if (outcome.kind === 'answer' && outcome.answer.isOlder) {
+      this.#olderMembers.add(member);
+      this.#options.onOlder?.();
+    } else this.#olderMembers.delete(member);
   }
 
   /** Passes a response on to the verdicts. Returns it as a peer's answer, with the caches whose state it knows. */
@@ -328,6 +345,7 @@ export class GroupPeering {
     const findings = reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
     const answer = {
       deliveryServices: NO_ANSWER.deliveryServices,
+      isOlder: outcome.report.hasDefaults !== true,
       get caches() {
         return new Map(Array.from(findings(), ([cache, { best }]) => [cache, peerVerdictOf(best)]));
       },

@@ -111,7 +111,7 @@ export class ReportExchange {
       snapshotId: snapshots?.id,
       ...writer.write(),
       ...(request.isWhole && { unreached: writer.monitors.map((one) => this.unreachedBy(one)) }),
-      ...(request.isWhole && { keyHash: this.senders.keyHash, uplink: uplink.own }),
+      ...(request.isWhole && { keyHash: this.senders.keyHash, uplink: uplink.own, hasDefaults: true }),
       ...(isShared &&
         network.beyondMs > NEVER && { beyondAgeMs: Math.max(0, Math.round(nowMs - network.beyondMs)) }),
       ...(askedBy.length > 0 && { askedBy }),

@@ -82,7 +82,7 @@ interface Polled {
   isRunning: boolean;
 }
 
-/** Gets load, traffic and capacity of the caches that other monitors poll. No verdict depends on them. */
+/** Gets load, traffic and capacity of the caches that other monitors poll. Of the verdicts, only the minimum uses them. */
 export class ValuesExchange {
   /** Changes whenever values may have arrived or expired. */
   revision = 0;

@@ -72,9 +72,10 @@ function findingOf(
   const { family, outcome, endMs } = poll;
   const verdict = verdictInService(state, poll, previous, pollingProtocol);
   if (state.decisiveMs !== poll.monotonicMs || verdict === null) return null;
-  if (outcome.kind === 'error' && family !== missingFamily)
-    return { ...failure(state, { ...outcome, family, endMs }, verdict, pollingProtocol), lastPollMs: endMs };
   const isHealthy = isUpOver(verdict, family);
+  // A short gap in the payloads leaves the cache healthy.
+  if (outcome.kind === 'error' && family !== missingFamily && !isHealthy)
+    return { ...failure(state, { ...outcome, family, endMs }, verdict, pollingProtocol), lastPollMs: endMs };
   return {
     result: isHealthy ? 'healthy' : 'unhealthy',
     verdict,

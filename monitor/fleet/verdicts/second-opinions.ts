@@ -3,6 +3,7 @@ import { isProtected, levelOf } from '../../health/damping.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { levelOver } from '../../health/overload.ts';
+import { PAYLOAD_GAP_MS } from '../../health/payload-gap.ts';
 import { unlessSlowOnce } from '../../health/slow-polls.ts';
 import { Streak } from '../../health/streak.ts';
 import { checkPoll, DOWN, type PollEvaluation } from '../../health/verdict.ts';
@@ -33,6 +34,8 @@ export class SecondOpinions {
   readonly #streaks = new WeakMap<Address, Streak>();
   /** The slow answers in a row of each address. */
   readonly #slowPolls = new WeakMap<Address, Streak>();
+  /** The end of the last second opinion of each address that had a payload. */
+  readonly #measuredMs = new WeakMap<Address, number>();
   /** Keyed by their numbers. */
   readonly #running = new Map<number, Address>();
   #started = 0;
@@ -81,8 +84,25 @@ export class SecondOpinions {
     const result = opinionResult(address, evaluation, config.pollingProtocol, wallMs);
     // Neither a firewall's error page nor a poll without the network shows that the path works.
     this.#own.recordResponse(address, poll, result.result !== 'failed' && poll.response === 'some');
-    if (this.#damp(address, evaluation))
-      this.#own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallMs });
+    const repeated = this.#answerInGap(address, poll);
+    if (repeated !== null || this.#damp(address, evaluation))
+      this.#own.record(address, { ...poll, ...(repeated ?? result), isScheduled: false, lastPollMs: wallMs });
+  }
+
+  /** Returns this monitor's last healthy answer while the exporter of the cache may be restarting, or else null. */
+  #answerInGap(
+    address: Address,
+    { evaluation, endMs }: ExtraPollResult,
+  ): Pick<Observation, 'result' | 'verdict'> | null {
+    const { own } = address;
+    if (evaluation.kind === 'vitals') this.#measuredMs.set(address, endMs);
+    else if (
+      evaluation.isServing &&
+      own?.result === 'healthy' &&
+      endMs - (this.#measuredMs.get(address) ?? NEVER) < PAYLOAD_GAP_MS
+    )
+      return { result: own.result, verdict: own.verdict };
+    return null;
   }
 
   #start(address: Address): void {

@@ -22,7 +22,7 @@ export function keptNotice(caches: readonly Cache[]) {
   if (kept.length === 0) return '';
   const cachegroups = [...new Set(kept.map(({ cachegroup }) => cachegroup))].sort();
   const why = kept.some(({ keptBy }) => keptBy === 'cdn')
-    ? 'Too few edge caches of the whole CDN pass their thresholds: check for a mistyped one, or for broken exporters.'
+    ? 'Too few edge caches of the whole CDN pass their thresholds and have room: check for a peak, a mistyped threshold or broken exporters.'
     : 'Too few caches there pass their thresholds.';
   const are = kept.length === 1 ? 'is' : 'are';
   return `${plural(kept.length, 'cache')} ${are} kept available in ${listOf(cachegroups)}. ${why}`;
@@ -61,7 +61,7 @@ export function protectionNotes(
   const limit = protection?.maxErrorPercent ?? 0;
   const ejection =
     limit === 0
-      ? 'It stays in service, because health.errors.max.percent is not set.'
+      ? 'It stays in service, because ejection is off: see health.errors.max.percent.'
       : `It will be ejected above ${limit} % of 5xx, unless too many caches of its cachegroup already are.`;
   const pool = keptBy === 'cdn' ? 'edge caches of the CDN' : 'caches of its cachegroup';
   return [

@@ -1,0 +1,17 @@
+/** Lets a cache outlast a restart of its exporter. */
+import { type CacheState, hasOwnVerdict } from './cache-state.ts';
+import { isUpOver } from './family-events.ts';
+import type { ParsedPoll } from './parsed-poll.ts';
+import { DOWN } from './verdict.ts';
+
+/** A cache that was up stays up for this long without a payload, while its service URL passes. */
+export const PAYLOAD_GAP_MS = 15_000;
+
+/** Returns true if a recorded poll has failed, but counts as a good one. */
+export function isInPayloadGap(state: CacheState, { poller, family, outcome, endMs }: ParsedPoll): boolean {
+  if (poller !== 'health' || outcome.kind !== 'error' || !outcome.isServing) return false;
+  const { firstHand, verdict, polls } = state;
+  // A clock that is set back must not prolong the gap.
+  const gapMs = Math.abs(endMs - (polls.failing[family]?.timeMs ?? endMs));
+  return gapMs < PAYLOAD_GAP_MS && hasOwnVerdict(state) && isUpOver(firstHand ?? verdict ?? DOWN, family);
+}
