@@ -12,6 +12,7 @@ import { MonitorFacts } from './fleet/monitor-facts.ts';
 import type { Peering } from './fleet/peering/peering.ts';
 import { MissingAssignmentError, markFarTargets } from './fleet/plans/group-plan.ts';
 import type { Plan } from './fleet/plans/plan.ts';
+import { AnsweringCaches } from './fleet/snapshot-sync/answering-caches.ts';
 import { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
 import { sampleTrial } from './fleet/snapshot-sync/trial-polls.ts';
 import { USUAL_PACE } from './fleet/verdicts/pace.ts';
@@ -81,6 +82,7 @@ export class Monitoring implements MonitorParts {
   readonly extraPolls: ExtraPolls;
   readonly links: Links;
   readonly snapshots: SnapshotSync;
+  readonly answering: AnsweringCaches;
   /** Measured only in distributed mode. */
   readonly stalls = new EventLoopStalls(systemTimers);
   readonly #gate: ReadinessGate;
@@ -117,6 +119,7 @@ export class Monitoring implements MonitorParts {
       (cache) => this.peering.states.opinions(cache).some(({ cause }) => findingsOf(cause).needs === 'rates'),
     );
     this.snapshots = this.#newSync(fetchSnapshot);
+    this.answering = new AnsweringCaches(this, fetchSnapshot);
     this.peering = newPeering(context, this);
     this.olderPeers = newOlderPeers(context, this);
     this.combined = newCombinedStates(context, this);
@@ -144,7 +147,10 @@ export class Monitoring implements MonitorParts {
       () =>
         this.peering.waitingReason() ?? this.distributed?.waitingReason() ?? this.snapshots.waitingReason(),
       () => this.distributed?.cutOffReason ?? null,
-      () => this.notifyPeers(),
+      () => {
+        this.notifyPeers();
+        this.answering.gateOpened();
+      },
     );
   }
 

@@ -186,6 +186,7 @@ export class TrafficMonitor {
         trial: (changes, signal) => sync.trial.run(changes, signal),
         needsNewSettings: (changes, signal) => sync.trial.needsNewSettings(changes, signal),
         isReleased: (id) => sync.isReleased(id),
+        countAnswering: (removal) => this.monitoring.answering.count(removal),
       },
       onSnapshot: async (received) => {
         await this.#access.names.followCaches(received.snapshot.monitoring);

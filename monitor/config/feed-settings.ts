@@ -2,7 +2,10 @@ import type { TrafficOpsFeedOptions } from '../../common/snapshot/feed/feed.ts';
 import { openCdnFile } from './open-cdn-file.ts';
 import { cdnFileName, type Settings, shortHostname } from './settings.ts';
 
-export type TrialOptions = Pick<TrafficOpsFeedOptions, 'trial' | 'needsNewSettings' | 'isReleased'>;
+export type TrialOptions = Pick<
+  TrafficOpsFeedOptions,
+  'trial' | 'needsNewSettings' | 'isReleased' | 'countAnswering'
+>;
 
 /** Returns the options of the Traffic Ops feed for these settings. */
 export function buildFeedOptions(

@@ -17,7 +17,7 @@ import { SNAPSHOT_PIECES } from '../resources/snapshot-config-maps.ts';
 import { keepCdnObjects, type WriteFailure } from './cdn-objects.ts';
 import type { Outcome } from './controller.ts';
 import { buildMembers, groupLife, unreachableCachegroups, type Watching } from './group-members.ts';
-import { monitorsTrial, type Tester } from './monitors-trial.ts';
+import { monitorsCount, monitorsTrial, type Tester } from './monitors-trial.ts';
 import { cdnKey, listGroups, listReports, type OperatorContext } from './operator-context.ts';
 import { byAge, chooseTrafficOps, type ResolvedGroup, specVersion } from './resolve-group.ts';
 import { monitorsNow, runningPods } from './running-pods.ts';
@@ -220,6 +220,7 @@ export class CdnController {
       userAgent,
       shrinkHoldMs: settings.snapshotShrinkHoldMs,
       trial: monitorsTrial(() => this.#testers(cdn, access.url)),
+      countAnswering: monitorsCount(() => this.#testers(cdn, access.url)),
       isReleased: (id) =>
         this.#testers(cdn, access.url).some(({ report }) => report.reach?.snapshotId === id),
       maxBytes: settings.trafficOpsMaxBytes,

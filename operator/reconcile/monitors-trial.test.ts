@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cacheName } from '../../common/ids.ts';
 import { decodeMonitoring } from '../../common/snapshot/decode-monitoring.ts';
 import { type Documents, pollSettingsHash } from '../../common/snapshot/guards/poll-changes.ts';
 import type { TrialResult } from '../../common/snapshot/guards/poll-trials.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
-import { monitorsTrial, type Tester } from './monitors-trial.ts';
+import { monitorsCount, monitorsTrial, type Tester } from './monitors-trial.ts';
 import { reportWith, WITHOUT_REACH } from './testing/lease-reports.ts';
 
 const fresh = { monitoring: decodeMonitoring(monitoringDocument()), crConfig: {} } as Documents;
@@ -39,4 +40,14 @@ describe("the operator's trial of a snapshot", () => {
       const changes = { inForce: fresh, fresh, caches: new Map(), polled: 0 };
       assert.deepEqual(await monitorsTrial(() => testers)(changes, AbortSignal.abort()), expected);
     });
+});
+
+it('the operator leaves a removal to the monitors if it may drop most of the caches that answer', () => {
+  const named = (count: number) => Array.from({ length: count }, (_, index) => cacheName(`edge-${index}`));
+  const removal = { missing: named(3), kept: named(6) };
+  const { caches } = passed.report.reach ?? assert.fail();
+  const countWith = (...answering: number[]) =>
+    monitorsCount(() => answering.map((one) => live({ caches: { ...caches, answering: one } })))(removal);
+  assert.equal(countWith(5, 5), null);
+  for (const counts of [countWith(0, 6), countWith()]) assert.deepEqual(counts, { missing: 3, kept: 6 });
 });

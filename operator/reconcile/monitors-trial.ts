@@ -1,5 +1,6 @@
 import { pollSettingsHash } from '../../common/snapshot/guards/poll-changes.ts';
 import type { Trial } from '../../common/snapshot/guards/poll-trials.ts';
+import { type CountAnswering, countAll, dropsMost } from '../../common/snapshot/guards/shrink-guard.ts';
 import type { LeaseReport } from '../leases/lease-report.ts';
 
 /** A monitor that follows the same Traffic Ops as the operator, with its last report. */
@@ -26,4 +27,19 @@ export const monitorsTrial =
       ({ triedSettings, trafficOpsProblem }) => triedSettings?.hash !== hash && trafficOpsProblem === null,
     );
     return isAwaited || (results.length === 0 && able.length > 0) ? 'pending' : 'passed';
+  };
+
+/**
+ * The operator does not know which caches answer. If those that a snapshot drops may be most of them, it cannot tell,
+ * and so waits until a monitor serves the snapshot.
+ */
+export const monitorsCount =
+  (testers: () => readonly Tester[]): CountAnswering =>
+  (removal) => {
+    const all = countAll(removal);
+    const counts = testers().flatMap(({ report: { reach }, isLive }) =>
+      isLive && reach ? reach.caches.answering : [],
+    );
+    const mayDropMost = counts.length > 0 && dropsMost({ ...all, kept: Math.max(...counts) - all.missing });
+    return mayDropMost ? null : all;
   };

@@ -50,6 +50,7 @@ export interface KeeperOptions {
   readonly shrinkHoldMs: number;
   /** Decides about a snapshot that changes how caches are polled. */
   readonly trial?: TrafficOpsFeedOptions['trial'];
+  readonly countAnswering?: TrafficOpsFeedOptions['countAnswering'];
   readonly isReleased?: TrafficOpsFeedOptions['isReleased'];
   /** Maximum size of a Traffic Ops response, or undefined for the default. */
   readonly maxBytes?: number | undefined;
@@ -230,6 +231,7 @@ export class SnapshotKeeper {
       fallbackIntervalMs: 5000,
       shrinkHoldMs: this.#options.shrinkHoldMs,
       trial: this.#options.trial,
+      countAnswering: this.#options.countAnswering,
       isReleased: this.#options.isReleased,
       maxBytes: this.#options.maxBytes,
       historyCount: 1,

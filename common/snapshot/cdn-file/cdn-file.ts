@@ -3,6 +3,9 @@
 export const MAX_FILE_BYTES = 8 * 2 ** 20;
 export const MAX_CACHES = 50_000;
 
+/** The key under which the monitoring document keeps the file's text, so that backup files and seeds have it. */
+export const FILE_TEXT = 'cdnFileText';
+
 /** What a CDN file holds now, or why it cannot be read. */
 export type FileVersion =
   /** `changedMs` is the time of its last change, in ms since 1970. */

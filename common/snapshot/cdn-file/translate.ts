@@ -1,5 +1,6 @@
 /** Turns a CDN file into the two documents that Traffic Ops would send. */
 import { FROM_CDN_FILE } from '../decode-monitoring.ts';
+import { FILE_TEXT } from './cdn-file.ts';
 import { readCdn } from './read-cdn.ts';
 import { parseYaml, YamlError } from './yaml-tree.ts';
 
@@ -18,7 +19,7 @@ export type Translation =
 
 export function translateCdnFile(text: string, options: TranslationOptions): Translation {
   try {
-    return documentsOf(readCdn(parseYaml(text), options.configuredCdn), options);
+    return documentsOf(readCdn(parseYaml(text), options.configuredCdn), text, options);
   } catch (error) {
     if (error instanceof YamlError) return { problems: withoutSplitPasswords([error], text) };
     if (error instanceof AggregateError) return { problems: withoutSplitPasswords(error.errors, text) };
@@ -51,6 +52,7 @@ function withoutSplitPasswords(problems: readonly YamlError[], text: string): re
 
 function documentsOf(
   { name, ...lists }: ReturnType<typeof readCdn>,
+  text: string,
   { date, monitorName }: TranslationOptions,
 ): Translation {
   const isAlone = lists.trafficMonitors.length === 0 && monitorName !== '';
@@ -64,6 +66,7 @@ function documentsOf(
       [FROM_CDN_FILE]: true,
       ...lists,
       ...(isAlone && { trafficMonitors: [self] }),
+      [FILE_TEXT]: text,
     }),
     crConfig: JSON.stringify({
       stats: { CDN_name: name, date },

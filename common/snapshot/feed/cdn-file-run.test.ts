@@ -8,6 +8,7 @@ import { until } from '../../testing/waiting.ts';
 import { MAX_FILE_BYTES } from '../cdn-file/cdn-file.ts';
 import { FileOnDisk } from '../cdn-file/file-on-disk.ts';
 import { EXAMPLE, withCaches } from '../cdn-file/testing/examples.ts';
+import type { CountAnswering } from '../guards/shrink-guard.ts';
 import type { Snapshot } from '../monitoring.ts';
 import { writeSeed } from '../testing/write-seed.ts';
 import { READ_EVERY_MS } from './cdn-file-run.ts';
@@ -195,6 +196,41 @@ describe('a feed from a CDN file', () => {
     assert.match(cdn.status().lastError ?? '', /the file breaks off/);
     assert.equal(cdn.snapshots.length, 1);
   });
+
+  it('still refuses it after a restart, with the backup files or only a seed', async (t) => {
+    const cdn = await follow(t, blockStyle);
+    const seedDir = path.dirname(cdn.file);
+    const read = (name: string): Buffer => fs.readFileSync(path.join(seedDir, name));
+    writeSeed(seedDir, { crConfig: read('crconfig'), monitoring: read('tmconfig') });
+    await cdn.save(blockStyle.slice(0, -2));
+    for (const more of [{}, {}, { seedDir, backupFiles: undefined }]) {
+      await cdn.start(more);
+      assert.match(cdn.status().lastError ?? '', /the file breaks off/);
+      assert.equal(cdn.snapshots.at(-1)?.source, 'backup');
+    }
+  });
+
+  it('takes an edit without a last line break after a restart', async (t) => {
+    const cdn = await follow(t, EXAMPLE);
+    fs.writeFileSync(cdn.file, UNDRAINED.trimEnd());
+    await cdn.start();
+    assert.deepEqual([cdn.status().lastError, cdn.statuses()], [null, ['REPORTED', 'REPORTED']]);
+  });
+
+  for (const [kept, size] of [
+    [1, 9],
+    [6, 6],
+  ] as const)
+    it(`waits after a restart until it knows that ${kept} of the remaining caches answer`, async (t) => {
+      const cdn = await follow(t, withCaches(9));
+      let counts: ReturnType<CountAnswering> = null;
+      fs.writeFileSync(cdn.file, withCaches(6));
+      await cdn.start({ countAnswering: () => counts });
+      assert.deepEqual([cdn.statuses().length, cdn.lines], [9, []]);
+      counts = { missing: 3, kept };
+      await cdn.pass(6);
+      assert.deepEqual([cdn.statuses().length, cdn.status().heldBackCaches], [size, size - 6]);
+    });
 
   const bad: [string, (file: string) => void, RegExp][] = [
     [

@@ -1,7 +1,10 @@
+import { parseDocument } from '../../json/document.ts';
+import { Fields } from '../../json/fields.ts';
 import { messageOf } from '../../log.ts';
 import { type Clock, systemClock } from '../../time.ts';
-import { type CdnFile, CdnFileError, type FileVersion } from '../cdn-file/cdn-file.ts';
+import { type CdnFile, CdnFileError, FILE_TEXT, type FileVersion } from '../cdn-file/cdn-file.ts';
 import { isAhead } from '../cr-config.ts';
+import { BackupFiles } from './backup-files.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
 import { SnapshotRejected } from './feed-setbacks.ts';
@@ -95,7 +98,8 @@ export class CdnFileRun {
     if (text === this.#invalid?.text) throw this.#invalid.error;
     const { configuredCdn, monitorName } = this.#options;
     try {
-      refuseIfCutOff(text, this.#state.validFileText);
+      if (!/[\r\n]$/.test(text))
+        refuseIfCutOff(text, this.#state.validFileText || (await this.#storedText()));
       const options = { date: this.#dateOf(changedMs), configuredCdn, monitorName };
       const fetched = await loadCdnFile(text, options, this.#state.accepted?.snapshot.monitoring);
       [this.#valid, this.#invalid] = [{ text, fetched }, null];
@@ -105,6 +109,14 @@ export class CdnFileRun {
       if (error instanceof CdnFileError) this.#invalid = { text, error };
       throw error;
     }
+  }
+
+  /** Returns the text of the last good version from before this start, or an empty string if it is unknown. */
+  async #storedText(): Promise<string> {
+    const { backupFiles } = this.#options;
+    const stored = this.#state.accepted ?? (backupFiles && (await new BackupFiles(backupFiles).loadSince(0)));
+    if (!stored) return '';
+    return new Fields(parseDocument(await stored.monitoringDocument.decompressAsync()), '').string(FILE_TEXT);
   }
 
   /** A file keeps its own date at a start. An edit is always newer than what it replaces, even if it restores an old file. */
@@ -121,7 +133,7 @@ export class CdnFileRun {
 
 /** A copy that breaks off in `ip: 192.0.2.11` is still valid YAML, but has another address. */
 function refuseIfCutOff(text: string, before: string): void {
-  const isInLine = /[^\r\n]$/.test(text) && /^\S/.test(before.slice(text.length));
+  const isInLine = text !== '' && /^\S/.test(before.slice(text.length));
   if (!isInLine || !before.startsWith(text)) return;
   const line = text.split(/\r\n?|\n/).length;
   throw new CdnFileError([

@@ -6,6 +6,7 @@ import type { Connection } from '../../traffic-ops/session.ts';
 import type { CdnFile } from '../cdn-file/cdn-file.ts';
 import type { PollChanges } from '../guards/poll-changes.ts';
 import type { Trial } from '../guards/poll-trials.ts';
+import type { CountAnswering } from '../guards/shrink-guard.ts';
 import type { Snapshot } from '../monitoring.ts';
 import type { PollingProtocol } from '../polling-protocols.ts';
 import type { BackupDocuments, BackupPaths } from './backup-files.ts';
@@ -45,6 +46,8 @@ export interface TrafficOpsFeedOptions {
   readonly fallbackIntervalMs: number;
   /** The time to hold back a snapshot that drops many caches. 0 disables all checks. */
   readonly shrinkHoldMs: number;
+  /** As in `GuardConditions`. */
+  readonly countAnswering?: CountAnswering | undefined;
   /** Tries a snapshot that changes how many caches are polled. Without it, such a snapshot applies untried. */
   readonly trial?: Trial | undefined;
   /** Returns true if the caches answer with the new poll settings, and many no longer do with the old ones. */

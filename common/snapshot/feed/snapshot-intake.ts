@@ -62,7 +62,7 @@ export class SnapshotIntake {
   }
 
   /**
-   * Puts a snapshot in force. While its trial has no result, only its statuses apply.
+   * Puts a snapshot in force. While its trial or the guard has no result, only its statuses apply.
    *
    * @throws SnapshotRejected if it is refused or held back
    */
@@ -93,6 +93,10 @@ export class SnapshotIntake {
     const nowMs = this.#clock.now();
     if (refusal !== undefined) state.shrinkGuard.clearHeldBack();
     else state.shrinkGuard.record(inForce, fresh, this.#guardConditions(nowMs), failure);
+    if (state.shrinkGuard.isUndecided) {
+      state.withdrawRejection(nowMs);
+      return this.#applyStatuses(fresh);
+    }
     const problem = refusal ?? state.shrinkGuard.heldBack?.problem;
     if (problem !== undefined) {
       state.recordRejection(problem, crConfig.stats, monitoring.document, nowMs);
@@ -178,6 +182,7 @@ export class SnapshotIntake {
       nowMs,
       pollingProtocol: this.#pollingProtocol,
       isFile: this.#options.cdnFile !== undefined,
+      countAnswering: this.#options.countAnswering,
     };
   }
 
@@ -201,7 +206,8 @@ export class SnapshotIntake {
     if (holdBackMs > 0) guard.record(backup, fresh, { ...conditions, holdBackMs });
     const problem =
       holdBackMs > 0 ? guard.heldBack?.problem : lostPolls(backup, fresh, conditions.pollingProtocol);
-    if (problem !== undefined || !(await this.#skipsTrial(backup, fresh))) await this.#acceptCopy(backup);
+    if (problem !== undefined || guard.isUndecided || !(await this.#skipsTrial(backup, fresh)))
+      await this.#acceptCopy(backup);
     else this.#options.onEvent?.({ kind: 'found', timeMs: nowMs, snapshot: backup });
   }
 

@@ -5,7 +5,13 @@ import { goMonitoringBackup, monitoringWithCaches } from '../../traffic-ops/test
 import { decodeMonitoring, decodeMonitoringBytes } from '../decode-monitoring.ts';
 import { replaceStatuses } from '../edit-monitoring.ts';
 import type { CacheServer, Profile } from '../monitoring.ts';
-import { changedStatuses, type GuardedSnapshot, ShrinkGuard } from './shrink-guard.ts';
+import {
+  type CountAnswering,
+  changedStatuses,
+  countAll,
+  type GuardedSnapshot,
+  ShrinkGuard,
+} from './shrink-guard.ts';
 
 const conditions = { holdBackMs: 60_000, intervalMs: 10_000, nowMs: 0, pollingProtocol: 'both' } as const;
 
@@ -79,7 +85,18 @@ describe('a snapshot is compared with the one in force', () => {
     ['just more than a quarter are gone', caches(0, 100), caches(0, 74), true],
     ['a quarter is gone', caches(0, 100), caches(0, 75), false],
     ['all are replaced by others', caches(0, 100), caches(100, 200), true],
-    ['all are replaced by others, but there were only a few', caches(0, 9), caches(9, 18), false],
+    ['all of a few are replaced by others', caches(0, 9), caches(9, 18), true],
+    ['five of nine are gone', caches(0, 9), caches(0, 4), true],
+    ['half of a few are gone', caches(0, 18), caches(0, 9), false],
+    ['two of three are gone', caches(0, 3), caches(0, 1), true],
+    ['the only one is replaced', caches(0, 1), caches(1, 2), false],
+    ['the drained ones of a few are gone', together(caches(0, 1), caches(1, 4, off)), caches(0, 1), false],
+    [
+      'two of three are gone, and many drained ones stay',
+      together(caches(0, 3), caches(3, 9, off)),
+      together(caches(0, 1), caches(3, 9, off)),
+      true,
+    ],
     ['there are more', caches(0, 100), caches(0, 200), false],
     ['their statuses are gone', caches(0, 100), caches(0, 100, { status: '' }), true],
 
@@ -169,6 +186,43 @@ describe('a snapshot is compared with the one in force', () => {
       assert.equal(problemAfter(new ShrinkGuard(), before, after, conditions) !== undefined, isHeldBack);
     });
   }
+});
+
+describe('a small CDN is guarded by the caches that answer', () => {
+  const guardAfter = (fresh: GuardedSnapshot, countAnswering: CountAnswering): ShrinkGuard => {
+    const guard = new ShrinkGuard();
+    guard.record(caches(0, 9), fresh, { ...conditions, countAnswering });
+    return guard;
+  };
+  const deadFrom =
+    (first: number): CountAnswering =>
+    ({ missing, kept }) => {
+      const answers = (name: CacheName): boolean => Number(name.slice('edge-'.length)) < first;
+      return countAll({ missing: missing.filter(answers), kept: kept.filter(answers) });
+    };
+
+  test('dead caches may go', () => assert.equal(guardAfter(caches(0, 2), deadFrom(3)).heldBack, null));
+
+  test('dead caches that stay do not make up for healthy ones', () =>
+    assert.match(
+      guardAfter(caches(3, 9), deadFrom(5)).heldBack?.reason ?? '',
+      /lacks 3 of the 9 caches .*, and 3 of the 5 that answer$/,
+    ));
+
+  test('while that is unknown, the loss of most caches is held back, and that of one applies', () => {
+    assert.equal(guardAfter(caches(0, 4), () => null).heldBack?.lost, 5);
+    const { heldBack, isUndecided } = guardAfter(caches(0, 8), () => null);
+    assert.deepEqual([heldBack, isUndecided], [null, false]);
+  });
+
+  test('while that is unknown, any other loss waits without a problem, but no longer than a hold', () => {
+    const guard = guardAfter(caches(0, 7), () => null);
+    for (const nowMs of [30_000, 60_000]) {
+      assert.deepEqual([guard.heldBack, guard.isUndecided], [null, true]);
+      guard.record(caches(0, 9), caches(0, 7), { ...conditions, nowMs, countAnswering: () => null });
+    }
+    assert.equal(guard.isUndecided, false);
+  });
 });
 
 test('caches that have lost the only address family that is polled cannot be polled', () => {

@@ -12,10 +12,7 @@ import {
 } from '../monitoring.ts';
 import type { PollingProtocol } from '../polling-protocols.ts';
 
-/**
- * Losing fewer caches than this never holds a snapshot back: in a small CDN that is a large share, but
- * normal. It does not apply to caches that become unpollable, which is a mistake in a CDN of any size.
- */
+/** Losing fewer caches than this is normal in a small CDN, unless they are most of those that answer. */
 const MIN_LOST_CACHES = 10;
 
 /** If more than this share of the caches is lost at once, it is probably a mistake. */
@@ -23,6 +20,24 @@ const MAX_LOST_SHARE = 0.25;
 
 export const isMassLoss = (lost: number, total: number): boolean =>
   lost >= MIN_LOST_CACHES && lost > MAX_LOST_SHARE * total;
+
+/** The caches in service that a snapshot drops, and the others. */
+export interface Removal {
+  readonly missing: readonly CacheName[];
+  readonly kept: readonly CacheName[];
+}
+
+type Counts = Readonly<Record<keyof Removal, number>>;
+
+/** Returns how many of these caches answer, or null if it cannot tell. */
+export type CountAnswering = (removal: Removal) => Counts | null;
+
+export const countAll = ({ missing, kept }: Removal): Counts => ({
+  missing: missing.length,
+  kept: kept.length,
+});
+
+export const dropsMost = ({ missing, kept }: Counts): boolean => missing > 1 && missing > kept;
 
 /** Default time to hold back a snapshot that has lost many caches, in ms. */
 export const SHRINK_HOLD_MS = 300_000;
@@ -50,6 +65,8 @@ export interface GuardConditions {
   readonly pollingProtocol: PollingProtocol;
   /** True if snapshots come from a CDN file. It only changes the advice. */
   readonly isFile?: boolean;
+  /** Without it, all caches count as answering. */
+  readonly countAnswering?: CountAnswering | undefined;
 }
 
 /** New poll settings have failed at caches that answer today. */
@@ -85,6 +102,15 @@ export class ShrinkGuard {
   /** The time for which Traffic Ops has omitted the caches and when it last did, or null if it does not. */
   #missing: { readonly forMs: number; readonly lastMs: number } | null = null;
   #heldBack: HeldBack | null = null;
+  #isUndecided = false;
+
+  /**
+   * True while the latest snapshot waits only because it is unknown which caches answer. That is no problem to
+   * report, and ends with the hold at the latest.
+   */
+  get isUndecided(): boolean {
+    return this.#isUndecided;
+  }
 
   /** Null unless the latest snapshot is held back. */
   get heldBack(): HeldBack | null {
@@ -99,16 +125,27 @@ export class ShrinkGuard {
   record(
     inForce: GuardedSnapshot | undefined,
     fresh: GuardedSnapshot,
-    { holdBackMs, intervalMs, nowMs, pollingProtocol, isFile = false }: GuardConditions,
+    {
+      holdBackMs,
+      intervalMs,
+      nowMs,
+      pollingProtocol,
+      isFile = false,
+      countAnswering = countAll,
+    }: GuardConditions,
     failure: TrialFailure | null = null,
   ): void {
     const missing = this.#missing;
-    this.#missing = this.#heldBack = null;
+    this.#missing = null;
+    this.clearHeldBack();
     if (inForce === undefined || isSame(inForce, fresh)) return;
     const losses = lossesOf(inForce, fresh, pollingProtocol);
     const lost = losses.missing.length + losses.unpollable.length + (failure?.lost ?? 0);
     const isBroken = failure !== null || stopsPolls(losses.unpollable.length, losses.polled);
-    if (holdBackMs === 0 || !(isBroken || isMassLoss(lost, losses.total))) return;
+    const all = countAll(losses);
+    const answering = all.missing > 1 ? countAnswering(losses) : all;
+    const isHeld = isBroken || isMassLoss(lost, all.missing + all.kept) || dropsMost(answering ?? all);
+    if (holdBackMs === 0 || (!isHeld && answering !== null)) return;
     const { forMs, lastMs } = missing ?? { forMs: 0, lastMs: nowMs };
     const countedMs = Math.min(Math.max(0, nowMs - lastMs), Math.max(2 * intervalMs, SLOW_RESPONSE_MS));
     // Time spent with unpollable caches does not count towards the wait for missing ones.
@@ -116,7 +153,9 @@ export class ShrinkGuard {
     const leftMs = holdBackMs - missingMs;
     if (leftMs <= 0) return;
     this.#missing = { forMs: missingMs, lastMs: nowMs };
-    const reason = [describeLosses(losses), failure?.reason].filter(Boolean).join('; ');
+    this.#isUndecided = !isHeld;
+    if (!isHeld) return;
+    const reason = [describeLosses(losses, answering), failure?.reason].filter(Boolean).join('; ');
     const source = isFile ? 'the file' : 'Traffic Ops';
     const untilCorrected =
       failure === null
@@ -133,6 +172,7 @@ export class ShrinkGuard {
   /** Call when the latest snapshot is rejected for another reason. The time counted so far stays. */
   clearHeldBack(): void {
     this.#heldBack = null;
+    this.#isUndecided = false;
   }
 }
 
@@ -140,13 +180,10 @@ export class ShrinkGuard {
 export const isSame = (one: GuardedSnapshot, other: GuardedSnapshot): boolean =>
   one.crConfig === other.crConfig && one.monitoring === other.monitoring;
 
-interface Losses {
-  /** The number of caches that could be lost. */
-  readonly total: number;
-  /** The number of those that monitors poll. */
+/** A cache is missing if one of the new documents lacks it. */
+interface Losses extends Removal {
+  /** The number of caches that monitors poll. */
   readonly polled: number;
-  /** Caches missing from one of the new documents. */
-  readonly missing: readonly CacheName[];
   /** Caches that would become unpollable, with the reason. Monitors report such caches as down. */
   readonly unpollable: readonly (readonly [CacheName, string])[];
 }
@@ -178,9 +215,9 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
     finish(findPollingProblems(inForce, protocol)),
     finish(findPollingProblems(fresh, protocol)),
   ];
-  let total = 0;
   let polled = 0;
   const missing: CacheName[] = [];
+  const kept: CacheName[] = [];
   const unpollable: [CacheName, string][] = [];
   const renamed = newNames(inForce.monitoring.caches, fresh.monitoring.caches);
   for (const [name, server] of inForce.monitoring.caches) {
@@ -195,12 +232,11 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
     const problem = isPolled && !isMissing ? (after.get(newName) ?? null) : null;
     const wasOff = parseServerStatus(inForce.crConfig.caches.get(name) ?? '') === 'ADMIN_DOWN';
     if (status === 'ADMIN_DOWN' && (problem === null || wasOff)) continue;
-    total++;
     if (isPolled) polled++;
-    if (isMissing) missing.push(name);
-    else if (problem !== null) unpollable.push([newName, problem]);
+    (isMissing ? missing : kept).push(name);
+    if (problem !== null) unpollable.push([newName, problem]);
   }
-  return { total, polled, missing, unpollable };
+  return { polled, missing, kept, unpollable };
 }
 
 /** A config is compared when it arrives, at every poll while it is held back, and with its successor. */
@@ -224,11 +260,20 @@ export function* findPollingProblems(
   return problems;
 }
 
-function describeLosses({ total, polled, missing, unpollable }: Losses): string {
+function describeLosses(
+  { polled, missing, kept, unpollable }: Losses,
+  answering: Counts | null = null,
+): string {
   const texts: string[] = [];
   if (missing.length > 0) {
     const some = someNames(missing, 3, ', …');
-    texts.push(`the snapshot lacks ${missing.length} of the ${total} caches (${some})`);
+    const isDecisive = answering !== null && dropsMost(answering) && missing.length <= kept.length;
+    const ofAnswering = isDecisive
+      ? `, and ${answering.missing} of the ${answering.missing + answering.kept} that answer`
+      : '';
+    texts.push(
+      `the snapshot lacks ${missing.length} of the ${missing.length + kept.length} caches (${some})${ofAnswering}`,
+    );
   }
   const [first] = unpollable;
   if (first !== undefined) {

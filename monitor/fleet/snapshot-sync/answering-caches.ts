@@ -1,0 +1,45 @@
+import type { CacheName } from '../../../common/ids.ts';
+import type { CountAnswering, Removal } from '../../../common/snapshot/guards/shrink-guard.ts';
+import { findingsOf } from '../../health/findings.ts';
+import type { Verdict } from '../../health/verdict.ts';
+
+/** The parts of a monitor that know the verdicts, and whether routers may have them. */
+export interface VerdictSource {
+  readonly combined: { get(cache: CacheName): { readonly agreed: Verdict | null } | undefined };
+  readonly peering: { notReadyReason(): string | null };
+  gateClosedReason(): string | null;
+}
+
+/** Tells the shrink guard which caches answer. It goes by the combined verdicts, so that all monitors decide alike. */
+export class AnsweringCaches {
+  readonly #source: VerdictSource;
+  readonly #fetchSnapshot: () => void;
+  #isAwaited = false;
+
+  constructor(source: VerdictSource, fetchSnapshot: () => void) {
+    this.#source = source;
+    this.#fetchSnapshot = fetchSnapshot;
+  }
+
+  /** A monitor that is starting or cut off cannot tell, or it would take every cache for dead. */
+  count({ missing, kept }: Removal): ReturnType<CountAnswering> {
+    const source = this.#source;
+    this.#isAwaited = (source.gateClosedReason() ?? source.peering.notReadyReason()) !== null;
+    if (this.#isAwaited) return null;
+    const countOf = (caches: readonly CacheName[]): number =>
+      caches.filter((cache) => answers(source.combined.get(cache)?.agreed ?? null)).length;
+    return { missing: countOf(missing), kept: countOf(kept) };
+  }
+
+  /** Call it when the readiness gate opens, so that a snapshot which waits for that is decided immediately. */
+  gateOpened(): void {
+    if (this.#isAwaited && this.#source.gateClosedReason() === null) this.#fetchSnapshot();
+  }
+}
+
+/** An overloaded or held cache answers too, and one that has just been added may. */
+function answers(verdict: Verdict | null): boolean {
+  if (verdict === null || verdict.isAvailable) return true;
+  const { overload, hold } = findingsOf(verdict.cause);
+  return overload !== undefined || hold !== undefined;
+}
