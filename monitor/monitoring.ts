@@ -33,13 +33,21 @@ import { HoldFile } from './pipeline/hold-file.ts';
 import { familiesOfHost } from './pipeline/host-families.ts';
 import type { PollProcessor } from './pipeline/poll-processor.ts';
 import { ProtectionLoop } from './pipeline/protection-loop.ts';
+import type { StatDemand } from './pipeline/stat-demand.ts';
 import { type PlanInput, planMonitoring } from './planning/plan.ts';
 import { EventLoopStalls } from './poll/event-loop-stalls.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
 import type { ServedGroupsView } from './serve/served.ts';
 import type { Statistics } from './stats/statistics.ts';
 import { growIfLarge, scheduleGc } from './v8-tuning.ts';
-import { newCombinedStates, newExtraPolls, newOlderPeers, newPeering, newPolling } from './wiring.ts';
+import {
+  newCombinedStates,
+  newExtraPolls,
+  newOlderPeers,
+  newPeering,
+  newPolling,
+  newStatDemand,
+} from './wiring.ts';
 
 /** A snapshot, with the parts of its documents that a plan needs. */
 export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
@@ -61,6 +69,7 @@ const NONE: ReadonlySet<CacheName> = new Set();
 export class Monitoring implements MonitorParts {
   readonly statistics: Statistics;
   readonly polling: PollProcessor;
+  readonly statDemand: StatDemand;
   readonly states: CacheStates;
   readonly peering: Peering;
   readonly olderPeers: OlderPeers;
@@ -141,6 +150,7 @@ export class Monitoring implements MonitorParts {
       onFault,
     });
     this.polling = newPolling(context, this);
+    this.statDemand = newStatDemand(context, this);
     this.extraPolls = newExtraPolls(context, this);
     this.#gate = new ReadinessGate(
       this.states,
@@ -264,6 +274,7 @@ export class Monitoring implements MonitorParts {
     this.#isStopped = true;
     this.stalls.stop();
     this.polling.stop();
+    this.statDemand.stop();
     this.extraPolls.stop();
     this.peering.stop();
     this.snapshots.stop();
@@ -323,7 +334,7 @@ export class Monitoring implements MonitorParts {
   /** Returns null while there is no snapshot, or no usable assignment. */
   #plan(): Plan | null {
     if (this.#latest === null) return null;
-    const { settings, onError } = this.#context;
+    const { onError } = this.#context;
     try {
       const { snapshot } = this.#latest;
       const followed = this.snapshots.follow(snapshot);
@@ -332,7 +343,7 @@ export class Monitoring implements MonitorParts {
       const plan = planMonitoring({
         ...this.#latest,
         snapshot: monitoring === current.monitoring ? current : { ...current, monitoring },
-        settings: settings().monitor,
+        settings: this.statDemand.settingsFor(monitoring),
         self: this.self,
         hostFamilies: familiesOfHost(),
         olderPeers: this.olderPeers.names,
@@ -351,7 +362,7 @@ export class Monitoring implements MonitorParts {
   /** Gives each part its piece of the plan. Returns the warnings of the statistics. */
   #apply(plan: Plan): readonly string[] {
     const { snapshot, caches, targets, peers, groups } = plan;
-    const { health, settings } = caches;
+    const [health, { settings }] = [this.statDemand.applying(caches), caches];
     const nowMs = Date.now();
     this.causes.applying(plan, nowMs);
     this.#gate.update();

@@ -224,6 +224,7 @@ export class TrafficMonitor {
         notReadyReason: this.notReadyReason(),
         trafficOpsProblem: this.#snapshots.feed.status.lastingProblem,
         diskProblem: this.#disk.problem ?? '',
+        memoryProblem: this.monitoring.statDemand.memoryProblem ?? '',
         reach: { ...this.#snapshots.reach, lostFamily: this.monitoring.lostFamily() },
       }),
     });
@@ -253,6 +254,14 @@ export class TrafficMonitor {
     return readStaticPages(monitor.staticFileDir, (message) => this.#error('serve', message));
   }
 
+  /** Returns the settings with the `statPolling` of the current plan, which may be on demand. */
+  #settingsInForce(): Settings {
+    const { monitor } = this.#settings;
+    const { statPolling } = this.monitoring.applied?.caches.settings ?? monitor;
+    if (statPolling === monitor.statPolling) return this.#settings;
+    return { ...this.#settings, monitor: { ...monitor, statPolling } };
+  }
+
   #served(identity: Identity): Served {
     const monitoring = this.monitoring;
     const { feed } = this.#snapshots;
@@ -263,7 +272,9 @@ export class TrafficMonitor {
       outliers: monitoring.protectionLoop.outliers,
       peering: monitoring.peering,
       groups: monitoring.distributed,
-      otherMonitors: monitoring.distributed?.exchange ?? null,
+      get otherMonitors() {
+        return monitoring.distributed?.exchange?.isOn ? monitoring.distributed.exchange : null;
+      },
       groupsView: (nowMs) => monitoring.groupsView(nowMs),
       statistics: monitoring.statistics,
       events: this.#events,
@@ -271,7 +282,7 @@ export class TrafficMonitor {
       routers: monitoring.news.routers,
       starts: monitoring.causes.starts,
       facts: monitoring.facts,
-      settings: () => this.#settings,
+      settings: () => this.#settingsInForce(),
       snapshots: monitoring.snapshots,
       disk: this.#disk,
       names: () => this.#access.names.status,

@@ -5,18 +5,21 @@ import type { MonitorContext, MonitorParts } from './fleet/context.ts';
 import type { DistributedMode } from './fleet/distributed-mode.ts';
 import { ExtraPolls } from './fleet/extra-polls.ts';
 import { Peering } from './fleet/peering/peering.ts';
+import type { Plan } from './fleet/plans/plan.ts';
 import { trafficOf } from './fleet/values/polled-values.ts';
-import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { CdnHistory } from './history/cdn-history.ts';
 import type { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import { OlderPeers } from './peers/older-peers.ts';
 import { PollProcessor } from './pipeline/poll-processor.ts';
+import { StatDemand } from './pipeline/stat-demand.ts';
+import { SwitchedServices } from './stats/switched-services.ts';
 
 interface Parts extends MonitorParts {
   readonly distributed: DistributedMode | null;
   readonly history: CdnHistory;
   readonly causes: CauseRecorder;
+  readonly applied: Pick<Plan, 'caches'> | null;
   notifyPeers(): void;
   applyAgain(): void;
 }
@@ -31,6 +34,13 @@ export const newPolling = (context: MonitorContext, parts: Parts): PollProcessor
     notifyPeers: () => parts.notifyPeers(),
     onError: (message) => context.onError('poll', message),
     onWarning: (message) => context.logs.for('config').warning(message),
+  });
+
+export const newStatDemand = ({ settings, logs }: MonitorContext, parts: Parts): StatDemand =>
+  new StatDemand({
+    settings: () => settings().monitor,
+    log: logs.for('config'),
+    onLackOfMemory: () => parts.applyAgain(),
   });
 
 export const newExtraPolls = (context: MonitorContext, parts: Parts): ExtraPolls =>
@@ -89,12 +99,12 @@ export const newOlderPeers = ({ logs }: MonitorContext, parts: Parts): OlderPeer
   });
 
 export function newCombinedStates({ settings, onEvent }: MonitorContext, parts: Parts): CombinedStates {
-  const { statPolling, distributedPolling } = settings().monitor;
+  const hasStatPolls = (): boolean => parts.applied?.caches.settings.statPolling === true;
   const { states, statistics, peering, history } = parts;
   return new CombinedStates({
     peers: peering.states,
-    deliveryServices: statPolling ? statistics.services : new DeliveryServiceStates(onEvent),
-    isDistributed: distributedPolling,
+    deliveryServices: new SwitchedServices(statistics.services, onEvent, hasStatPolls),
+    isDistributed: settings().monitor.distributedPolling,
     onEvent,
     onChange: (cache, timeMs) => history.cacheChanged(cache, peering.states.available, timeMs),
     endHold: (cache, timeMs) => states.endHold(cache, 'overload', timeMs),

@@ -282,6 +282,7 @@ export class Operator {
       before?.notReadyReason !== report?.notReadyReason ||
       before?.trafficOpsProblem !== report?.trafficOpsProblem ||
       before?.diskProblem !== report?.diskProblem ||
+      before?.memoryProblem !== report?.memoryProblem ||
       before?.reach?.lostFamily !== report?.reach?.lostFamily ||
       !isDeepStrictEqual(before?.unreachable, report?.unreachable) ||
       !isDeepStrictEqual(lastingParts(before?.site), lastingParts(report?.site)) ||

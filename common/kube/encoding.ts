@@ -35,7 +35,12 @@ export function decodeStored<T extends KubeObject>(resource: ResourceKind<T>, te
 export interface FieldManagers {
   readonly resourceVersion: string;
   /** Each entry has more fields, which a patch must send back unchanged. */
-  readonly managedFields?: readonly { readonly manager?: string; readonly time?: string }[];
+  readonly managedFields?: readonly {
+    readonly manager?: string;
+    readonly time?: string;
+    readonly operation?: 'Apply' | 'Update';
+    readonly fieldsV1?: { readonly 'f:spec'?: Readonly<Record<string, unknown>> };
+  }[];
 }
 
 /** @throws UnreadableError if the text is not a Kubernetes object */

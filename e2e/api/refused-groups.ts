@@ -91,12 +91,12 @@ export const refused: readonly (readonly [what: string, spec: object | null, mes
   ],
   [
     'flush times of statistics without statistics',
-    { ...minimal, statFlushIntervalMs: 20 },
+    { ...minimal, statPolling: false, statFlushIntervalMs: 20 },
     'statFlushIntervalMs needs statPolling',
   ],
   [
     'buffer times of statistics without statistics',
-    { ...minimal, statBufferIntervalMs: 20 },
+    { ...minimal, statPolling: false, statBufferIntervalMs: 20 },
     'statBufferIntervalMs needs statPolling',
   ],
   [

@@ -250,6 +250,11 @@ export const MONITOR_KEYS = {
     meaning: 'Also poll all statistics.',
     inGo: 'refused with `distributed_polling`.',
   }),
+  stat_polling_on_demand: boolean(false, {
+    meaning:
+      'If `stat_polling` is false, still poll statistics [while a limit needs them](../guides/traffic-router.md#statistics).',
+    isNew: true,
+  }),
   statsd_address: parsedString<HostPort | null>('', null, {
     type: 'host:port',
     rule: `empty (off), ${STATSD_RULE}`,

@@ -110,6 +110,7 @@ export const settingsOf = (values: MonitorValues) => ({
   /** A warning is logged if a cache's new group answers for this long without reporting the cache. */
   handoverTimeoutMs: values.handover_timeout_ms,
   statPolling: values.stat_polling,
+  statPollingOnDemand: values.stat_polling_on_demand,
   healthFlushIntervalMs: values.health_flush_interval_ms,
   statFlushIntervalMs: values.stat_flush_interval_ms,
   statBufferIntervalMs: values.stat_buffer_interval_ms,

@@ -55,7 +55,7 @@ export interface MonitorParts {
 
 /** The members of the report for the operator that do not come from the verdicts. */
 export interface OwnReport
-  extends Pick<MemberReport, 'notReadyReason' | 'trafficOpsProblem' | 'diskProblem'> {
+  extends Pick<MemberReport, 'notReadyReason' | 'trafficOpsProblem' | 'diskProblem' | 'memoryProblem'> {
   readonly reach: Omit<Reach, 'caches'>;
 }
 

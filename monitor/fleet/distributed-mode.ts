@@ -50,7 +50,7 @@ export class DistributedMode implements GroupNews {
   readonly peering: GroupPeering;
   /** Null on a developer's monitor: its few caches may all be down, so its failed polls always count. */
   readonly review: PollReview | null;
-  /** The exchange of statistics, or null without stat polling and on a developer's monitor. */
+  /** The exchange of statistics, or null on a developer's monitor. */
   readonly exchange: StatisticsExchange | null;
   readonly values: ValuesExchange;
   readonly details: RemoteDetails;
@@ -140,7 +140,7 @@ export class DistributedMode implements GroupNews {
       document.groups.find(({ name }) => name === document.group) ?? null,
       peerOptions,
     );
-    this.exchange?.apply(document, peerOptions, parameters);
+    this.exchange?.apply(document, peerOptions, parameters, verdicts.config.hasStatPolls);
     this.values.apply({ ...parameters, document, site: sites?.split.own ?? null });
   }
 

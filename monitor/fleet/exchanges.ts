@@ -41,7 +41,7 @@ export function newExchanges(
     cdn: () => known.config.cdn,
     pathsTo: (cache) => values.pathsTo(cache, mode.pollersOf(cache)),
   });
-  if (!settings().monitor.statPolling || isDeveloperMonitor) return { exchange: null, values, details };
+  if (isDeveloperMonitor) return { exchange: null, values, details };
   const exchange = new StatisticsExchange({
     self,
     links,

@@ -79,6 +79,7 @@ export class PollProcessor {
   readonly #pollers: Readonly<Record<PollerName, CachePoller>>;
   #intervalsMs: Readonly<Record<PollerName, number>> = { health: 0, stat: 0 };
   #size = 0;
+  #hasStatPolls = false;
   #isStopped = false;
 
   constructor(options: PollProcessorOptions) {
@@ -113,12 +114,15 @@ export class PollProcessor {
     this.#isStopped = false;
     const cachegroups = new Set(plan.health.monitoredCaches.map(({ server }) => server.cachegroup));
     for (const counters of Object.values(this.counters)) counters.retain(cachegroups);
-    const warnings = settings.statPolling ? this.#stats.apply(plan, shares) : [];
+    const warnings = this.#stats.apply(plan, shares);
     const healthOptions = { ...limits, intervalMs: healthIntervalMs, keepAlive: healthKeepAlive };
     health.apply(own, healthOptions);
-    if (settings.statPolling) {
-      const statOptions = { ...limits, intervalMs: statIntervalMs, keepAlive: statKeepAlive };
-      stat.apply(own.map(statTarget), statOptions);
+    const statOptions = { ...limits, intervalMs: statIntervalMs, keepAlive: statKeepAlive };
+    this.#hasStatPolls = settings.statPolling;
+    if (settings.statPolling) stat.apply(own.map(statTarget), statOptions);
+    else {
+      stat.stop();
+      this.#shapes.stat.keepOnly(new Set());
     }
     const polled = new Set(own.map(({ cache }) => cache));
     for (const perCache of [...Object.values(this.#shapes), this.recent, this.costly])
@@ -188,12 +192,12 @@ export class PollProcessor {
       .catch(onFault);
   }
 
-  /** Drops the answer if a snapshot moved the cache while the answer was queued. */
+  /** Drops the answer if a snapshot moved the cache, or ended stat polls, while the answer was queued. */
   *#handleQueued(poll: ParsedPoll, result: PollResult, onArrival: MonitoredCache | undefined): Work {
     const current = this.#options.states.get(poll.cache)?.monitored;
     const isReplaced =
       onArrival !== undefined && current !== undefined && hasMoved(onArrival.server, current.server);
-    if (this.#isStopped || isReplaced) return;
+    if (this.#isStopped || isReplaced || (poll.poller === 'stat' && !this.#hasStatPolls)) return;
     this.#handle(poll, result);
     if (poll.poller === 'stat' && poll.outcome.kind === 'sample')
       yield* this.#stats.record(poll, result.target.format);

@@ -28,7 +28,12 @@ export class StatRecorder {
   }
 
   /** Configures the statistics. Returns warnings about delivery services that they cannot match. */
-  apply({ health, monitoring, crConfigServices }: CachePlan, { own, others }: PollShares): readonly string[] {
+  apply(plan: CachePlan, { own, others }: PollShares): readonly string[] {
+    if (!plan.settings.statPolling) {
+      if (this.#caches.length > 0) this.#clear(plan);
+      return [];
+    }
+    const { health, monitoring, crConfigServices } = plan;
     const { statistics } = this.#options;
     const { monitoredCaches } = health;
     const replaced = monitoredCaches === this.#caches ? [] : replacedCaches(this.#caches, monitoredCaches);
@@ -43,6 +48,16 @@ export class StatRecorder {
       statistics.services.forgetOwn(cache, Date.now());
     }
     return warnings;
+  }
+
+  /** Drops the results of stat polls that have ended, because nothing would renew them. */
+  #clear({ monitoring: config, crConfigServices }: CachePlan): void {
+    const { states, statistics } = this.#options;
+    for (const { name } of this.#caches) states.forgetErrors(name);
+    this.#caches = [];
+    const none = new Set<CacheName>();
+    const input = { config, monitoredCaches: [], polled: none, polledElsewhere: none, crConfigServices };
+    statistics.configure(input, Date.now());
   }
 
   /** Records a stat poll that `CacheStates` has already evaluated. */

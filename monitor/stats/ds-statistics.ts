@@ -63,11 +63,16 @@ export class DsStatistics implements DeliveryServiceAvailability {
     this.#config = config;
   }
 
-  /** Updates the sums to match the stored config and the available caches. */
+  /**
+   * Updates the sums to match the stored config and the available caches.
+   *
+   * @param wasAvailable returns the last published state of a delivery service that is new here
+   */
   apply(
     ids: readonly DeliveryServiceId[],
     available: readonly Pick<MonitoredCache, 'name'>[],
     nowMs: number,
+    wasAvailable: (id: DeliveryServiceId) => boolean = () => false,
   ): void {
     const { monitoredCaches, polled, services } = this.#config;
     const configs = new Map(services.map((config) => [config.xmlId, config]));
@@ -78,7 +83,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
       const config = configs.get(id) ?? withoutLimits(id);
       const known = this.#services.get(id);
       if (known !== undefined) known.config = config;
-      else this.#services.set(id, new ServiceStatistics(config));
+      else this.#services.set(id, new ServiceStatistics(config, wasAvailable(id)));
       hasNewService ||= known === undefined;
     }
     const assignments = new AssignmentDiffer(wanted);

@@ -36,12 +36,13 @@ export class ServiceStatistics {
   readonly total = new ServicePart();
   readonly groups = new ServiceParts<CachegroupName>();
   readonly types = new ServiceParts<CacheType>();
-  isAvailable = false;
+  isAvailable: boolean;
   /** The exceeded threshold, or an empty string if there is none. */
   error = '';
 
-  constructor(config: ServiceConfig) {
+  constructor(config: ServiceConfig, isAvailable = false) {
     this.config = config;
+    this.isAvailable = isAvailable;
   }
 
   /** Applies a change to the total and to the parts for a cachegroup and cache type. Returns all three. */

@@ -51,6 +51,13 @@ test('unreachable cachegroups are unknown if the list is missing, invalid or lef
   for (const list of ['', '[', '{}', '"cg-a"', '[1]']) assert.equal(unreachable(list), null, list);
 });
 
+test('a memory problem ends with an empty text, or with the process that had it', () => {
+  const problemIn = (text: string) => decode({ 'trafficcontrol.cdn/memory': text })?.memoryProblem;
+  assert.equal(problemIn('{"holder":"tm-a-0_now","problem":"full"}'), 'full');
+  for (const text of ['{"holder":"tm-a-0_now","problem":""}', '{"holder":"tm-a-0_earlier","problem":"full"}'])
+    assert.equal(problemIn(text), undefined, text);
+});
+
 test('a disk problem is unknown if it is missing, invalid or left by another process', () => {
   const problemIn = (text: string) => decode({ 'trafficcontrol.cdn/disk': text })?.diskProblem;
   assert.equal(problemIn('{"holder":"tm-a-0_now","problem":"full"}'), 'full');

@@ -26,6 +26,8 @@ export interface LeaseReport {
   readonly reach?: Reach;
   /** The file or folder that it cannot use and the cause, or empty if all is well. */
   readonly diskProblem?: string;
+  /** Why it has stopped stat polls that a limit needs. Missing if it has not. */
+  readonly memoryProblem?: string;
 }
 
 const APPLIED = 'trafficcontrol.cdn/applied-revision';
@@ -39,6 +41,7 @@ const UNREACHABLE_HOLDER = 'trafficcontrol.cdn/unreachable-holder';
 const SITE = 'trafficcontrol.cdn/site';
 const REACH = 'trafficcontrol.cdn/reach';
 const DISK = 'trafficcontrol.cdn/disk';
+const MEMORY = 'trafficcontrol.cdn/memory';
 
 /**
  * Reads a monitor's report from its Lease, or null if it was never renewed. Invalid values count as missing.
@@ -58,12 +61,14 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     [SITE]: siteStatus,
     [REACH]: reachText,
     [DISK]: diskText,
+    [MEMORY]: memoryText,
   } = metadata?.annotations ?? {};
   // Annotations that another holder has left behind do not count.
   const isCurrent = unreachableHolder === spec?.holderIdentity;
   const site = isCurrent ? parseSiteReport(siteStatus) : null;
   const reach = parseReach(reachText, spec?.holderIdentity);
-  const diskProblem = parseDiskProblem(diskText, spec?.holderIdentity);
+  const diskProblem = parseProblem(diskText, spec?.holderIdentity);
+  const memoryProblem = parseProblem(memoryText, spec?.holderIdentity);
   return {
     renewTime,
     appliedRevision: parseRevision(applied),
@@ -76,11 +81,12 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     ...(site === null ? {} : { site }),
     ...(reach === null ? {} : { reach }),
     ...(diskProblem === null ? {} : { diskProblem }),
+    ...(memoryProblem ? { memoryProblem } : {}),
   };
 }
 
 /** Returns null if the annotation is missing or invalid, or if an earlier holder left it behind. */
-function parseDiskProblem(text: string | undefined, currentHolder: string | undefined): string | null {
+function parseProblem(text: string | undefined, currentHolder: string | undefined): string | null {
   const { holder, problem } = (tryParseJson(text) ?? {}) as { holder?: unknown; problem?: unknown };
   return holder === currentHolder && typeof problem === 'string' ? problem : null;
 }

@@ -72,7 +72,7 @@ export function resolveGroup(
       monitor: {
         pollingProtocol: spec.pollingProtocol,
         healthProtocol: spec.healthProtocol,
-        statPolling: spec.statPolling,
+        statPolling: spec.statPolling ?? 'onDemand',
         metricsPerCache: spec.metricsPerCache,
         peerOptimisticQuorumMin: spec.peerOptimisticQuorumMin,
         bandwidthHistoryPolls: spec.bandwidthHistoryPolls ?? null,

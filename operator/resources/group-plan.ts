@@ -76,7 +76,7 @@ export interface TrafficOpsAccess {
 export interface MonitorParameters {
   readonly pollingProtocol: TrafficMonitorGroupSpec['pollingProtocol'];
   readonly healthProtocol: 'optimistic' | 'pessimistic';
-  readonly statPolling: boolean;
+  readonly statPolling: boolean | 'onDemand';
   readonly metricsPerCache: boolean;
   readonly peerOptimisticQuorumMin: number;
   readonly bandwidthHistoryPolls: number | null;

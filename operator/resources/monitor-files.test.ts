@@ -15,9 +15,20 @@ test('a setting that a group leaves out is not in the file', () => {
   );
 });
 
+test('stat polls are on demand only if the group leaves statPolling out', () => {
+  const keysFor = (statPolling: boolean | 'onDemand') => {
+    const keys = JSON.parse(monitorCfg(groupPlan({ monitor: { ...monitor, statPolling } })));
+    return [keys.stat_polling, keys.stat_polling_on_demand];
+  };
+  assert.deepEqual(keysFor('onDemand'), [false, true]);
+  assert.deepEqual(keysFor(false), [false, undefined]);
+  assert.deepEqual(keysFor(true), [true, undefined]);
+});
+
 test('a monitor knows every key that a group can set', () => {
   const all = {
     ...monitor,
+    statPolling: 'onDemand' as const,
     bandwidthHistoryPolls: 10,
     statFlushIntervalMs: 20,
     statBufferIntervalMs: 0,

@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: f846df518faa4253
+    trafficcontrol.cdn/spec-hash: 8e0d458e44d47069
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -336,8 +336,7 @@ spec:
                     - name
                 statPolling:
                   type: boolean
-                  description: Also poll statistics. Required to enforce delivery service limits.
-                  default: false
+                  description: 'Also poll statistics. Default: only while a threshold or another limit needs them.'
                 healthProtocol:
                   type: string
                   enum:
@@ -372,15 +371,15 @@ spec:
                 statFlushIntervalMs:
                   type: integer
                   format: int32
-                  description: 'Maximum delay until statistics are served. Needs statPolling. Default: 200.'
+                  description: 'Maximum delay until statistics are served. Refused if statPolling is false. Default: 200.'
                   minimum: 0
                   maximum: 60000
                 statBufferIntervalMs:
                   type: integer
                   format: int32
                   description: >-
-                    Added to statFlushIntervalMs. Raise it if many clients request large statistics. Needs
-                    statPolling. Default: 0.
+                    Added to statFlushIntervalMs. Raise it if many clients request large statistics. Refused
+                    if statPolling is false. Default: 0.
                   minimum: 0
                   maximum: 60000
                 httpTimeoutMs:
@@ -725,9 +724,9 @@ spec:
                   message: cacheGroups and exclude may not name the same cachegroup
                 - rule: self.peerOptimisticQuorumMin < self.replicas
                   message: 'peerOptimisticQuorumMin must be less than replicas: a monitor does not count itself'
-                - rule: self.statPolling || !has(self.statFlushIntervalMs)
+                - rule: '!has(self.statPolling) || self.statPolling || !has(self.statFlushIntervalMs)'
                   message: statFlushIntervalMs needs statPolling
-                - rule: self.statPolling || !has(self.statBufferIntervalMs)
+                - rule: '!has(self.statPolling) || self.statPolling || !has(self.statBufferIntervalMs)'
                   message: statBufferIntervalMs needs statPolling
               required:
                 - cdn

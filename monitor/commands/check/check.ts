@@ -17,6 +17,7 @@ import { type AssignmentState, MissingAssignmentError } from '../../fleet/plans/
 import type { Plan } from '../../fleet/plans/plan.ts';
 import { CacheAccess } from '../../pipeline/cache-access.ts';
 import { familiesOfHost } from '../../pipeline/host-families.ts';
+import { withStatDemand } from '../../pipeline/stat-demand.ts';
 import { parameterWarnings } from '../../planning/parameter-warnings.ts';
 import { planMonitoring } from '../../planning/plan.ts';
 import { DeliveryServiceLookup, deliveryServiceHosts } from '../../stats/delivery-service-lookup.ts';
@@ -159,7 +160,7 @@ async function checkPlan(
   report: Report,
 ): Promise<Plan | null> {
   const { cdn, monitoring, crConfig } = snapshot;
-  const { statPolling } = settings.monitor;
+  const inForce = withStatDemand(settings.monitor, monitoring);
   const taken = new Date((crConfig.stats.date ?? 0) * 1000).toJSON();
   const counts = `${plural(monitoring.caches.size, 'cache')}, ${plural(monitoring.monitors.size, 'monitor')}`;
   report.ok(`snapshot of CDN ${cdn}, taken at ${taken}: ${counts}`);
@@ -168,7 +169,7 @@ async function checkPlan(
   // `checkAssignment` has reported the reason.
   if (assignment?.isConfigured === true && assignment.current === null) return null;
   const crConfigServices = needsCrConfigServices(monitoring) ? await loadCrConfigServices(crConfig) : null;
-  if (statPolling)
+  if (inForce.statPolling)
     report.warnByProfile(
       new DeliveryServiceLookup(deliveryServiceHosts(monitoring, crConfigServices)).warnings,
     );
@@ -178,7 +179,7 @@ async function checkPlan(
       crConfigServices,
       assignment,
       hostFamilies: familiesOfHost(),
-      settings: settings.monitor,
+      settings: inForce,
       self: monitorName(shortHostname(settings)),
     });
     report.warnByProfile([...plan.warnings, ...quorumWarnings(plan)]);

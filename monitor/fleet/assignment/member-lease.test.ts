@@ -82,6 +82,15 @@ describe("a monitor's Lease", () => {
     assert.equal(disk(), '{"holder":"emea-0_then","problem":""}');
   });
 
+  test('has the memory problem with its holder', async (t) => {
+    const { state, lease, idle, stored } = await leasing(t);
+    state.report = { ...REPORT, memoryProblem: 'full' };
+    lease.start();
+    await idle();
+    const text = stored()?.metadata?.annotations?.['trafficcontrol.cdn/memory'];
+    assert.equal(text, '{"holder":"emea-0_then","problem":"full"}');
+  });
+
   test('is not written before there is an assignment', async (t) => {
     const { server, state, lease, pass, idle } = await leasing(t);
     const { report } = state;

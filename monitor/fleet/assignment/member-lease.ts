@@ -103,10 +103,13 @@ export class MemberLease {
     const spec = leaseSpec(holder, leaseMs, wallNow());
     const { labels, annotations } = reportMeta(current);
     const reach = current.reach && { [`${PREFIX}/reach`]: reachText(current.reach, holder) };
-    const disk = { [`${PREFIX}/disk`]: diskText(current.diskProblem ?? '', holder) };
+    const problems = {
+      [`${PREFIX}/disk`]: problemText(current.diskProblem ?? '', holder),
+      [`${PREFIX}/memory`]: problemText(current.memoryProblem ?? '', holder),
+    };
     const metadata = {
       labels,
-      annotations: { ...annotations, ...reach, ...disk, ...this.#trackPaths(current) },
+      annotations: { ...annotations, ...reach, ...problems, ...this.#trackPaths(current) },
     };
     try {
       await api.mergePatch(LEASES, { namespace, name }, { metadata, spec }, call);
@@ -154,6 +157,8 @@ export interface MemberReport {
   readonly reach?: Reach;
   /** The file or folder that it cannot write and the cause. Empty or absent if all is well. */
   readonly diskProblem?: string;
+  /** Why it has stopped stat polls that a limit needs. Empty or absent if it has not. */
+  readonly memoryProblem?: string;
 }
 
 const PREFIX = 'trafficcontrol.cdn';
@@ -203,7 +208,7 @@ const reachText = (reach: Reach, holder: string): string =>
   );
 
 /** It names its holder for the same reason. */
-const diskText = (problem: string, holder: string): string =>
+const problemText = (problem: string, holder: string): string =>
   JSON.stringify({ holder, problem: truncate(problem) });
 
 /** Returns a JSON list of the first names that fit. */

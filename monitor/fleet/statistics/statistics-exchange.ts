@@ -106,13 +106,25 @@ export class StatisticsExchange implements OtherMonitors {
   readonly #awaitedMs = new Map<string, number>();
   #document: AssignmentDocument | null = null;
   #statIntervalMs = 0;
+  #isOn = false;
 
   constructor(options: StatisticsExchangeOptions) {
     this.#options = options;
   }
 
+  /** False while this monitor has no stat polls. It then asks nobody for statistics. */
+  get isOn(): boolean {
+    return this.#isOn;
+  }
+
   /** Polls the current links from now on. */
-  apply(document: AssignmentDocument, options: PeerPollOptions, { statIntervalMs }: PollingParameters): void {
+  apply(
+    document: AssignmentDocument,
+    options: PeerPollOptions,
+    { statIntervalMs }: PollingParameters,
+    isOn = true,
+  ): void {
+    this.#isOn = isOn;
     this.#document = document;
     this.#statIntervalMs = statIntervalMs;
     const targets = this.#options.links.all;
@@ -122,7 +134,8 @@ export class StatisticsExchange implements OtherMonitors {
       new Set<string>(targets.flatMap(({ members }) => members.map(({ name }) => name))),
     );
     for (const target of targets) if (this.#isStandby(target)) this.#awaitedMs.set(target.name, 0);
-    this.#loop.apply(targets, options);
+    if (isOn) this.#loop.apply(targets, options);
+    else this.#loop.stop();
   }
 
   /**

@@ -224,7 +224,9 @@ const statisticsOf = (served: Served): StatisticsServed => ({
   boot: served.identity.startedMs.toString(36),
   self: () => monitorName(served.monitorName()),
   cdn: () => cdnName(served.trafficOps().cdn ?? served.settings().ops.cdnName),
-  others: served.otherMonitors,
+  get others() {
+    return served.otherMonitors;
+  },
 });
 
 /** Caches the bodies of the Traffic Ops documents until a new snapshot replaces them. */

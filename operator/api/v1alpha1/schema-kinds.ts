@@ -62,7 +62,7 @@ export function count(description: string) {
   return Type.Unsafe<number>({ type: 'integer', format: 'int64', description });
 }
 
-export function flag({ rules, ...options }: Described & { readonly default: boolean }) {
+export function flag({ rules, ...options }: Described & { readonly default?: boolean }) {
   return Type.Unsafe<boolean>({ type: 'boolean', ...options, ...validations(rules) });
 }
 

@@ -100,10 +100,11 @@ const polling = {
       },
     ),
   ),
-  statPolling: flag({
-    description: 'Also poll statistics. Required to enforce delivery service limits.',
-    default: false,
-  }),
+  statPolling: Type.Optional(
+    flag({
+      description: 'Also poll statistics. Default: only while a threshold or another limit needs them.',
+    }),
+  ),
   healthProtocol: oneOf(['optimistic', 'pessimistic'], {
     description: 'A cache is up if any monitor (optimistic) or every monitor (pessimistic) sees it up.',
     default: 'optimistic',
@@ -131,7 +132,8 @@ const polling = {
   }),
   statFlushIntervalMs: Type.Optional(
     whole({
-      description: 'Maximum delay until statistics are served. Needs statPolling. Default: 200.',
+      description:
+        'Maximum delay until statistics are served. Refused if statPolling is false. Default: 200.',
       minimum: 0,
       maximum: 60_000,
     }),
@@ -139,7 +141,7 @@ const polling = {
   statBufferIntervalMs: Type.Optional(
     whole({
       description:
-        'Added to statFlushIntervalMs. Raise it if many clients request large statistics. Needs statPolling. Default: 0.',
+        'Added to statFlushIntervalMs. Raise it if many clients request large statistics. Refused if statPolling is false. Default: 0.',
       minimum: 0,
       maximum: 60_000,
     }),
@@ -269,11 +271,11 @@ const rules: readonly Rule[] = [
     message: 'peerOptimisticQuorumMin must be less than replicas: a monitor does not count itself',
   },
   {
-    rule: 'self.statPolling || !has(self.statFlushIntervalMs)',
+    rule: '!has(self.statPolling) || self.statPolling || !has(self.statFlushIntervalMs)',
     message: 'statFlushIntervalMs needs statPolling',
   },
   {
-    rule: 'self.statPolling || !has(self.statBufferIntervalMs)',
+    rule: '!has(self.statPolling) || self.statPolling || !has(self.statBufferIntervalMs)',
     message: 'statBufferIntervalMs needs statPolling',
   },
 ];

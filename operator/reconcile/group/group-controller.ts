@@ -24,6 +24,7 @@ import { ReachChecks } from '../rollout/reach-checks.ts';
 import { Rollouts, UnseenWrite } from '../rollout/rollouts.ts';
 import { monitorsNow, runningPods } from '../running-pods.ts';
 import { allowedAccess, cdnConfigMapsInUse, checkSecretAllows } from '../traffic-ops-access.ts';
+import { FormerDefault } from './former-default.ts';
 import { advanceRemoval, outlivesSuccessors } from './group-removal.ts';
 import { ReplicaChanges, type ReplicaConflict } from './replica-changes.ts';
 
@@ -58,6 +59,7 @@ export class GroupController {
   readonly #rollouts: Rollouts;
   readonly #reach: ReachChecks;
   readonly #replicaChanges: ReplicaChanges;
+  readonly #formerDefault: FormerDefault;
   readonly #results = new Map<string, ApplyResult>();
 
   constructor(context: OperatorContext, cdns: CdnController) {
@@ -65,6 +67,7 @@ export class GroupController {
     this.#cdns = cdns;
     this.#reach = new ReachChecks(context);
     this.#replicaChanges = new ReplicaChanges(context.api);
+    this.#formerDefault = new FormerDefault(context);
     this.#rollouts = new Rollouts(context, cdns, this.#reach);
   }
 
@@ -81,6 +84,7 @@ export class GroupController {
     if (resource === undefined) {
       this.#results.delete(key);
       this.#replicaChanges.forget(key);
+      this.#formerDefault.forget(key);
       this.#reach.forget(key.slice(key.indexOf('/') + 1));
       statusQueue.add(key);
       return {};
@@ -199,6 +203,8 @@ export class GroupController {
     signal: AbortSignal,
   ): Promise<readonly unknown[]> {
     const { api, cluster } = this.#context;
+    // It comes first, so that the pods are replaced only once.
+    if (await this.#formerDefault.remove(keyOf(resource), resource, signal)) throw new UnseenWrite();
     const wanted = group.plan.trafficOps;
     const allowed = allowedAccess(this.#context, group.plan);
     const refusals =

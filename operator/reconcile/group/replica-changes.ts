@@ -24,11 +24,6 @@ interface Seen {
   readonly timesMs: readonly number[];
 }
 
-interface Entry {
-  readonly manager?: string;
-  readonly fieldsV1?: { readonly 'f:spec'?: { readonly 'f:replicas'?: object } };
-}
-
 /** Counts the changes that other clients make to the replicas of each group's StatefulSet. */
 export class ReplicaChanges {
   readonly #api: KubeApi;
@@ -50,7 +45,7 @@ export class ReplicaChanges {
     const found = await this.#api
       .getManagers(findAppliedKind({ kind: 'StatefulSet' }), live.metadata)
       .catch(() => null);
-    const managers = ((found?.managedFields ?? []) as readonly Entry[])
+    const managers = (found?.managedFields ?? [])
       .filter(({ fieldsV1 }) => fieldsV1?.['f:spec']?.['f:replicas'] !== undefined)
       .map(({ manager }) => manager);
     const manager = managers.includes(FIELD_MANAGER) ? undefined : managers[0];

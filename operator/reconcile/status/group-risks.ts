@@ -37,7 +37,13 @@ export class RiskFinder {
       this.#mounts(plan, inputs, signal),
       this.#evictions(inputs, signal),
     ]);
-    return [...mounts, ...this.#memory(inputs), ...evictions, ...this.#replicas(plan, inputs)];
+    return [
+      ...mounts,
+      ...this.#memory(inputs),
+      ...statistics(inputs),
+      ...evictions,
+      ...this.#replicas(plan, inputs),
+    ];
   }
 
   async #mounts(plan: GroupPlan, { result, running }: Inputs, signal: AbortSignal): Promise<Finding[]> {
@@ -78,6 +84,14 @@ export class RiskFinder {
     const message = `${replicaConflict.manager} keeps changing the replicas of StatefulSet ${groupObjectName(name)}, and the operator restores ${replicas} each time, so pods start and stop; look for an autoscaler with kubectl get hpa, and remove it or let it scale TrafficMonitorGroup ${name} instead`;
     return [finding('True', 'ReplicasConflict', message)];
   }
+}
+
+function statistics({ members }: Inputs): Finding[] {
+  const lacking = members.filter(({ memoryProblem }) => memoryProblem !== undefined);
+  const [first] = lacking;
+  if (first === undefined) return [];
+  const message = `${lacking.map(({ name }) => name).join(', ')}: ${first.memoryProblem}; health polls continue; raise spec.resources.limits.memory, or set spec.statPolling to false to go without these limits`;
+  return [finding('True', 'NoMemoryForStatistics', message)];
 }
 
 /** Adds risks to the condition `Degraded`. An existing reason stays. */

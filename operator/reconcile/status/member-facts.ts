@@ -29,6 +29,8 @@ export interface MemberFacts {
   readonly trafficOpsProblem: string;
   /** The monitor's problem with its volume, or empty if it has none. Missing until it reports on that. */
   readonly diskProblem?: string | undefined;
+  /** Why it has stopped stat polls that a limit needs, if it has. */
+  readonly memoryProblem?: string | undefined;
   /** The PersistentVolumeClaim of that volume, if it has one. */
   readonly claim?: string | undefined;
   /** 0 if it has applied none. */
@@ -95,6 +97,7 @@ export class MemberInspector {
         blocker,
         trafficOpsProblem: report?.trafficOpsProblem ?? '',
         diskProblem: report?.diskProblem,
+        memoryProblem: report?.memoryProblem,
         claim: pod?.spec?.volumes?.find((one) => one.name === STATE_VOLUME)?.persistentVolumeClaim?.claimName,
         appliedRevision: report?.appliedRevision ?? 0,
         starting: !live && trouble?.isStarting === true,

@@ -191,6 +191,19 @@ test('an eviction by the node is reported for five minutes', async (t) => {
   assert.match(`${await conditionOf('Degraded')}`, /^AsExpected/);
 });
 
+test('a group is Degraded while a monitor lacks the memory for stat polls', async (t) => {
+  const { conditionOf, context } = await reporting(t);
+  const observe = (changes: object) =>
+    context.liveness.observe('tm-a-0', reportWith({}, changes), context.nowMs());
+  observe({ renewTime: 'first', memoryProblem: 'stat polls stopped' });
+  assert.match(
+    `${await conditionOf('Degraded')}`,
+    /^NoMemoryForStatistics: tm-a-0: stat polls stopped; .*raise spec.resources.limits.memory/,
+  );
+  observe({ renewTime: 'second' });
+  assert.match(`${await conditionOf('Degraded')}`, /^AsExpected/);
+});
+
 test('a volume is reported once a monitor reports on it, and does not make the group Degraded', async (t) => {
   const { conditionOf, setPod, context } = await reporting(t);
   setPod({ spec: { volumes: [{ name: 'state', persistentVolumeClaim: { claimName: 'state-tm-a-0' } }] } });

@@ -14,7 +14,6 @@ export const plainSpec: TrafficMonitorGroupSpec = {
   failbackAfterSeconds: 60,
   handoverTimeoutSeconds: 60,
   pollingProtocol: 'both',
-  statPolling: false,
   healthProtocol: 'optimistic',
   peerOptimisticQuorumMin: 0,
   healthFlushIntervalMs: 200,
