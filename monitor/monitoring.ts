@@ -13,9 +13,7 @@ import type { Peering } from './fleet/peering/peering.ts';
 import { MissingAssignmentError, markFarTargets } from './fleet/plans/group-plan.ts';
 import type { Plan } from './fleet/plans/plan.ts';
 import { AnsweringCaches } from './fleet/snapshot-sync/answering-caches.ts';
-import { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
-import { sampleTrial } from './fleet/snapshot-sync/trial-polls.ts';
-import { USUAL_PACE } from './fleet/verdicts/pace.ts';
+import type { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
 import { CacheStates } from './health/cache-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
 import { findingsOf } from './health/findings.ts';
@@ -46,6 +44,7 @@ import {
   newOlderPeers,
   newPeering,
   newPolling,
+  newSnapshotSync,
   newStatDemand,
 } from './wiring.ts';
 
@@ -127,7 +126,12 @@ export class Monitoring implements MonitorParts {
       () => this.peering.waitingReason() === null && (this.distributed?.hasAskedGroups ?? true),
       (cache) => this.peering.states.opinions(cache).some(({ cause }) => findingsOf(cause).needs === 'rates'),
     );
-    this.snapshots = this.#newSync(fetchSnapshot);
+    this.snapshots = newSnapshotSync(context, this, {
+      addresses: options.names.caches,
+      fill: options.fill,
+      fetchSnapshot,
+      onProgress: () => this.#gate.update(),
+    });
     this.answering = new AnsweringCaches(this, fetchSnapshot);
     this.peering = newPeering(context, this);
     this.olderPeers = newOlderPeers(context, this);
@@ -281,39 +285,6 @@ export class Monitoring implements MonitorParts {
     await this.distributed?.stop();
     await this.links.client.close();
     await this.protectionLoop.stop();
-  }
-
-  #newSync(fetchSnapshot: () => void): SnapshotSync {
-    const { settings, secureContext, logs, userAgent, onFault } = this.#context;
-    const { site, distributedPolling: isDistributed } = settings().monitor;
-    const { links, states, stalls } = this;
-    return new SnapshotSync({
-      links,
-      states,
-      isDistributed,
-      addresses: this.#names.caches,
-      fetchSnapshot,
-      onFault,
-      log: logs.for('config'),
-      self: site ? `${site.name}/${this.self}` : this.self,
-      trySample: sampleTrial({
-        userAgent,
-        secureContext,
-        stalls,
-        fill: this.#fill,
-        settings: () => settings().monitor,
-      }),
-      awaitsAssignment: () => this.distributed?.sources.waitingReason != null,
-      reportedDateMs: () => this.distributed?.reports.statuses.origin?.dateMs,
-      pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
-      pace: () => this.distributed?.known.pace ?? USUAL_PACE,
-      onChange: () => this.applyAgain(),
-      onMoved: () => {
-        this.peering.dropOutdated();
-        this.notifyPeers();
-      },
-      onProgress: () => this.#gate.update(),
-    });
   }
 
   #newDistributed(ownReport: () => OwnReport): DistributedMode {

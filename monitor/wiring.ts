@@ -1,12 +1,15 @@
 /** Creates the stages of `Monitoring`, and says where the results of each one go. */
 
-import type { CacheName } from '../common/ids.ts';
+import type { CacheName, MonitorName } from '../common/ids.ts';
 import type { MonitorContext, MonitorParts } from './fleet/context.ts';
 import type { DistributedMode } from './fleet/distributed-mode.ts';
 import { ExtraPolls } from './fleet/extra-polls.ts';
 import { Peering } from './fleet/peering/peering.ts';
 import type { Plan } from './fleet/plans/plan.ts';
+import { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
+import { sampleTrial } from './fleet/snapshot-sync/trial-polls.ts';
 import { trafficOf } from './fleet/values/polled-values.ts';
+import { USUAL_PACE } from './fleet/verdicts/pace.ts';
 import type { CdnHistory } from './history/cdn-history.ts';
 import type { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { CombinedStates } from './peers/combined-states.ts';
@@ -16,6 +19,7 @@ import { StatDemand } from './pipeline/stat-demand.ts';
 import { SwitchedServices } from './stats/switched-services.ts';
 
 interface Parts extends MonitorParts {
+  readonly self: MonitorName;
   readonly distributed: DistributedMode | null;
   readonly history: CdnHistory;
   readonly causes: CauseRecorder;
@@ -35,6 +39,44 @@ export const newPolling = (context: MonitorContext, parts: Parts): PollProcessor
     onError: (message) => context.onError('poll', message),
     onWarning: (message) => context.logs.for('config').warning(message),
   });
+
+type SyncOptions = Pick<
+  ConstructorParameters<typeof SnapshotSync>[0],
+  'addresses' | 'fetchSnapshot' | 'onProgress'
+> &
+  Required<Pick<Parameters<typeof sampleTrial>[0], 'fill'>>;
+
+export function newSnapshotSync(context: MonitorContext, parts: Parts, options: SyncOptions): SnapshotSync {
+  const { settings, secureContext, logs, userAgent, onFault } = context;
+  const { site, distributedPolling: isDistributed } = settings().monitor;
+  const { links, states, stalls } = parts;
+  const { fill, ...own } = options;
+  return new SnapshotSync({
+    links,
+    states,
+    isDistributed,
+    ...own,
+    onFault,
+    log: logs.for('config'),
+    self: site ? `${site.name}/${parts.self}` : parts.self,
+    trySample: sampleTrial({
+      userAgent,
+      secureContext,
+      stalls,
+      fill,
+      settings: () => settings().monitor,
+    }),
+    awaitsAssignment: () => parts.distributed?.sources.waitingReason != null,
+    reportedDateMs: () => parts.distributed?.reports.statuses.origin?.dateMs,
+    pollSoon: (cache, family) => parts.polling.pollSoon(cache, family),
+    pace: () => parts.distributed?.known.pace ?? USUAL_PACE,
+    onChange: () => parts.applyAgain(),
+    onMoved: () => {
+      parts.peering.dropOutdated();
+      parts.notifyPeers();
+    },
+  });
+}
 
 export const newStatDemand = ({ settings, logs }: MonitorContext, parts: Parts): StatDemand =>
   new StatDemand({
