@@ -1,7 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../sim/listening.ts';
 import type { ProfileParameters } from '../sim/monitoring-document.ts';
-import { busyCdn, isVictim, recommendedParameters } from '../sim/router/busy-cachegroups.ts';
+import {
+  type BusyCachegroup,
+  busyCdn,
+  isVictim,
+  recommendedParameters,
+  withoutMinimum,
+} from '../sim/router/busy-cachegroups.ts';
 import { SimulatedRouter } from '../sim/router/simulated-router.ts';
 import type { CachegroupTraffic } from '../sim/router/traffic-model.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
@@ -9,7 +15,7 @@ import { MonitorUnderTest } from './monitor-under-test.ts';
 
 export interface OverloadOptions {
   readonly loadPercents: readonly number[];
-  /** `health.min.available.percent` of the protected cachegroups. */
+  /** `health.min.available.percent` of the cachegroups that have their own minimum. */
   readonly minimumPercent: number;
   readonly historyCount: number;
   readonly hasStatistics: boolean;
@@ -17,81 +23,117 @@ export interface OverloadOptions {
   readonly measureMs: number;
 }
 
+interface Setup {
+  readonly cachegroups: readonly BusyCachegroup[];
+  readonly monitorParameters?: ProfileParameters;
+  /** True if the first cachegroup spills to the second. */
+  readonly spills?: boolean;
+}
+
 const WARMUP_MS = 15_000;
 const GOAL_PERCENT = 98;
 
+/** Seven caches are over their threshold at the first load, and eight at the second have room for all of it. */
+const SPILL_LOADS = [90, 5];
+
 /** Kills a cache in one cachegroup for each load and protection, and prints what the others carry. */
 export async function measureOverload(options: OverloadOptions): Promise<void> {
-  const minimum = { 'health.min.available.percent': options.minimumPercent };
-  const protections: readonly (readonly [string, ProfileParameters])[] = [
-    ['none', {}],
-    [`minimum ${options.minimumPercent} %`, minimum],
-    ['minimum, fall, rise, hold', { ...recommendedParameters, ...minimum }],
+  const { loadPercents, minimumPercent } = options;
+  const minimum = { 'health.min.available.percent': minimumPercent };
+  const stated = [{}, minimum, { ...recommendedParameters, ...minimum }];
+  const byDefault = (loadPercent: number): BusyCachegroup => ({ loadPercent, parameters: {} });
+  const setups: readonly Setup[] = [
+    {
+      cachegroups: loadPercents.flatMap((loadPercent) =>
+        stated.map((parameters) => ({ loadPercent, parameters })),
+      ),
+      monitorParameters: withoutMinimum,
+    },
+    { cachegroups: SPILL_LOADS.map(byDefault), spills: true },
+    // The default minimum counts the whole CDN, so each load needs a CDN of its own.
+    ...loadPercents.map((loadPercent) => ({ cachegroups: [byDefault(loadPercent)] })),
   ];
-  const variants = options.loadPercents.flatMap((loadPercent) =>
-    protections.map(([protection, parameters]) => ({ loadPercent, protection, parameters })),
+  const [ofStated = [], spilled = [], ...ofDefaults] = await Promise.all(
+    setups.map((one) => run(one, options)),
   );
-  const { options: cdnOptions, demandKbps } = busyCdn(variants, {
-    profile: { historyCount: options.historyCount },
-    intervals: { health: 3000, stat: 6000 },
-  });
-  const cdn = await SimulatedCdn.start(cdnOptions);
-  const port = await freePort();
-  const router = SimulatedRouter.start(cdn, { monitorUrl: `http://127.0.0.1:${port}`, demandKbps });
-  const results = await killAndWatch(cdn, router, port, options).finally(() => {
-    router.close();
-    return cdn.close();
-  });
 
+  console.log('Each cell: the share of the demand that is carried, and the most changes of one live cache.');
   console.log(
-    '| load | protection | carried, of demand | of what the caches could carry | changes per cache: mean | most |',
+    `| load | the seven could carry | minimum of 0, as in Go | defaults | minimum of ${minimumPercent} % | also fall, rise and holds |`,
   );
   console.log('| --- | --- | --- | --- | --- | --- |');
-  let lowest = 100;
-  for (const [index, traffic] of results.entries()) {
-    const { loadPercent, protection } = variants[index] ?? {};
-    console.log(`| ${loadPercent} % | ${protection} | ${cells(traffic).join(' | ')} |`);
-    if (protection !== 'none') lowest = Math.min(lowest, percentOfPossible(traffic));
-  }
+  const rows = loadPercents.map((loadPercent, at) => {
+    const row = ofStated
+      .slice(at * stated.length, (at + 1) * stated.length)
+      .toSpliced(1, 0, ...(ofDefaults[at] ?? []));
+    const { possibleBits = 0, demandBits = 1 } = row[0] ?? {};
+    console.log(
+      `| ${loadPercent} % | ${percent(possibleBits / demandBits)} | ${row.map(cell).join(' | ')} |`,
+    );
+    return row;
+  });
+  console.log(goalLine('With the defaults', ofDefaults.flat()));
   console.log(
-    `With protection: at least ${lowest.toFixed(1)} % of what the caches could carry, which ${lowest >= GOAL_PERCENT ? 'meets' : 'MISSES'} the goal of ${GOAL_PERCENT} %`,
+    goalLine(
+      'With a minimum in the cachegroup',
+      rows.flatMap((row) => row.slice(2)),
+    ),
   );
+  console.log(spillLine(spilled));
 }
 
-async function killAndWatch(
-  cdn: SimulatedCdn,
-  router: SimulatedRouter,
-  port: number,
-  { hasStatistics, measureMs }: OverloadOptions,
+async function run(
+  { cachegroups, monitorParameters = {}, spills = false }: Setup,
+  { historyCount, hasStatistics, measureMs }: OverloadOptions,
 ): Promise<CachegroupTraffic[]> {
-  const settings = { stat_polling: hasStatistics };
-  const monitor = await MonitorUnderTest.startOn(cdn.world, port, { settings });
-  try {
-    await sleep(WARMUP_MS);
-    for (const { name } of cdn.world.caches.filter(isVictim))
-      await cdn.farm.update(name, { behaviour: { kind: 'refused' } });
-    router.resetTotals();
-    await sleep(measureMs);
-    const results = router.report();
-    // A monitor that has crashed would otherwise look stable.
-    const missed = results.flatMap(({ caches }) => caches).find((cache) => cache.isDead && cache.isAvailable);
-    if (missed !== undefined) throw new Error(`${missed.name} is dead, but still reported available`);
-    await (await fetch(`${monitor.url}/publish/CrStates`)).arrayBuffer();
-    return results;
-  } finally {
-    await monitor.stop();
-  }
+  const { options, demandKbps } = busyCdn(cachegroups, {
+    profile: { historyCount },
+    intervals: { health: 3000, stat: 6000 },
+    monitorParameters,
+  });
+  await using stack = new AsyncDisposableStack();
+  const cdn = stack.adopt(await SimulatedCdn.start(options), (one) => one.close());
+  const [port, [first, second]] = [await freePort(), [...demandKbps.keys()]];
+  const spillsTo = new Map(spills && first && second ? [[first, second]] : []);
+  const router = SimulatedRouter.start(cdn, { monitorUrl: `http://127.0.0.1:${port}`, demandKbps, spillsTo });
+  stack.defer(() => router.close());
+  const monitor = await MonitorUnderTest.startOn(cdn.world, port, {
+    settings: { stat_polling: hasStatistics },
+  });
+  stack.defer(() => monitor.stop());
+
+  await sleep(WARMUP_MS);
+  const victims = cdn.world.caches.filter(isVictim);
+  for (const { name } of spills ? victims.filter(({ cachegroup }) => cachegroup === first) : victims)
+    await cdn.farm.update(name, { behaviour: { kind: 'refused' } });
+  router.resetTotals();
+  await sleep(measureMs);
+  const results = router.report();
+  // A monitor that has crashed would otherwise look stable.
+  const missed = results.flatMap(({ caches }) => caches).find((cache) => cache.isDead && cache.isAvailable);
+  if (missed !== undefined) throw new Error(`${missed.name} is dead, but still reported available`);
+  await (await fetch(`${monitor.url}/publish/CrStates`)).arrayBuffer();
+  return results;
 }
 
-const percentOfPossible = ({ carriedBits, possibleBits }: CachegroupTraffic): number =>
-  (100 * carriedBits) / possibleBits;
+const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
-function cells(traffic: CachegroupTraffic): string[] {
-  const changes = traffic.caches.filter(({ isDead }) => !isDead).map((cache) => cache.changes);
-  return [
-    `${((100 * traffic.carriedBits) / traffic.demandBits).toFixed(1)} %`,
-    `${percentOfPossible(traffic).toFixed(1)} %`,
-    (changes.reduce((sum, count) => sum + count, 0) / changes.length).toFixed(1),
-    String(Math.max(...changes)),
-  ];
+function cell({ caches, carriedBits, demandBits }: CachegroupTraffic): string {
+  const changes = caches.filter(({ isDead }) => !isDead).map((cache) => cache.changes);
+  return `${percent(carriedBits / demandBits)}, ${Math.max(...changes)}`;
+}
+
+function goalLine(title: string, results: readonly CachegroupTraffic[]): string {
+  const lowest = Math.min(...results.map(({ carriedBits, possibleBits }) => carriedBits / possibleBits));
+  const result = 100 * lowest >= GOAL_PERCENT ? 'meets' : 'MISSES';
+  return `${title}: at least ${percent(lowest)} of what the caches could carry, which ${result} the goal of ${GOAL_PERCENT} %`;
+}
+
+function spillLine([full, neighbour]: readonly CachegroupTraffic[]): string {
+  if (full === undefined || neighbour === undefined)
+    throw new Error('the CDN that spills lacks a cachegroup');
+  const spilledBits = neighbour.carriedBits - neighbour.demandBits;
+  const share = spilledBits / full.demandBits;
+  const result = share > 0.01 ? 'spills' : 'DOES NOT spill';
+  return `With the defaults, a full cachegroup ${result}: a neighbour with room carries ${percent(share)} of its demand, and both together ${percent(share + full.carriedBits / full.demandBits)}`;
 }

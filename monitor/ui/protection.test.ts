@@ -56,7 +56,7 @@ it('the notices name the cachegroups and the outliers', () => {
   );
   assert.match(
     keptNotice(table.all.map((cache) => ({ ...cache, keptBy: 'cdn' }))),
-    /^5 .* mistyped one, or for broken exporters\.$/,
+    /^5 .* mistyped threshold or broken exporters\.$/,
   );
   assert.equal(
     outlierNotice(table.all),
@@ -79,7 +79,7 @@ it('the details say what happens next', () => {
     'It gets another try at 00:00:45 UTC.',
   ]);
   assert.deepEqual(protectionNotes({ ...none, typicalErrorShare: 0 }, 0), [
-    'It stays in service, because health.errors.max.percent is not set.',
+    'It stays in service, because ejection is off: see health.errors.max.percent.',
   ]);
 });
 

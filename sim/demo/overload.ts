@@ -1,4 +1,4 @@
-import { busyCdn, isVictim, recommendedParameters } from '../router/busy-cachegroups.ts';
+import { busyCdn, isVictim, recommendedParameters, withoutMinimum } from '../router/busy-cachegroups.ts';
 import { SimulatedRouter } from '../router/simulated-router.ts';
 import type { SimulatedCdn } from '../simulated-cdn.ts';
 import type { DemoContext } from './context.ts';
@@ -19,7 +19,7 @@ const ALIVE_MS = 48_000;
 export async function showOverload(context: DemoContext): Promise<number> {
   const server = await demoMonitor(context);
   const { options, demandKbps } = busyCdn(
-    [{}, recommendedParameters].map((parameters) => ({ loadPercent: LOAD_PERCENT, parameters })),
+    [withoutMinimum, recommendedParameters].map((parameters) => ({ loadPercent: LOAD_PERCENT, parameters })),
     context.cdnWith([server]).world,
   );
   return runOneMonitor(context, server, options, async (cdn, monitorUrl) => {
@@ -69,6 +69,6 @@ function introduction({ world }: SimulatedCdn): string {
   return (
     `Traffic follows the monitor's verdicts.\nBoth cachegroups run at ${LOAD_PERCENT} % of their bandwidth thresholds.\n` +
     'Each will lose one of its eight caches; the other seven could carry everything.\n' +
-    `${unprotected} has no protection. ${guarded} has:\n  ${parameters.join('\n  ')}\n`
+    `${unprotected} has no protection, as with the Go monitor. ${guarded} has:\n  ${parameters.join('\n  ')}\n`
   );
 }

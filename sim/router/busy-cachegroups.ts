@@ -18,6 +18,9 @@ export const recommendedParameters: ProfileParameters = {
   'health.hold.max.ms': 300_000,
 };
 
+/** In any profile, this gives the behaviour of the Go monitor under overload. */
+export const withoutMinimum: ProfileParameters = { 'health.min.available.percent': 0 };
+
 export interface BusyCachegroup {
   /** At 100, eight caches are at their threshold. */
   readonly loadPercent: number;

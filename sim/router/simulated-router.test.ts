@@ -47,3 +47,45 @@ test('traffic follows CrStates, and keeps its course while the monitor fails', a
   router.step();
   assert.equal(router.report()[0]?.caches[1]?.isDead, true);
 });
+
+test('a cachegroup spills to its neighbour only while none of its caches is available', async (t) => {
+  let down: string[] = [];
+  const monitor = createServer((_request, response) =>
+    response.end(
+      JSON.stringify({
+        caches: Object.fromEntries(
+          ['01', '02'].map((n) => [`edge-new-york-${n}`, { isAvailable: !down.includes(n), status: '' }]),
+        ),
+      }),
+    ),
+  );
+  await once(monitor.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => monitor.close().closeAllConnections());
+  const cdn = await SimulatedCdn.start({ world: { cachegroups: 2, edges: 4 } });
+  t.after(() => cdn.close());
+  const [newYork, london] = [cachegroupName('new-york'), cachegroupName('london')];
+  let nowMs = 0;
+  const router = new SimulatedRouter(cdn, {
+    monitorUrl: `http://127.0.0.1:${portOf(monitor)}`,
+    demandKbps: new Map([
+      [newYork, 2000],
+      [london, 1000],
+    ]),
+    spillsTo: new Map([[newYork, london]]),
+    now: () => nowMs,
+  });
+  const carried: number[][] = [];
+  for (down of [['01'], ['01', '02'], []]) {
+    await router.read();
+    nowMs += 60_000;
+    router.step();
+    carried.push(
+      router.report().map(({ caches }) => Math.round(caches.reduce((sum, { kbps }) => sum + kbps, 0))),
+    );
+  }
+  assert.deepEqual(carried, [
+    [2000, 1000],
+    [0, 3000],
+    [2000, 1000],
+  ]);
+});

@@ -10,6 +10,8 @@ export interface RouterOptions {
   readonly monitorUrl: string;
   /** What clients request from each cachegroup. The router leaves all other cachegroups alone. */
   readonly demandKbps: ReadonlyMap<CachegroupName, number>;
+  /** Where the demand of a cachegroup goes while none of its caches is available. Otherwise it is lost. */
+  readonly spillsTo?: ReadonlyMap<CachegroupName, CachegroupName>;
   /** A monotonic clock in ms. */
   readonly now?: () => number;
 }
@@ -24,6 +26,7 @@ const DEAD: ReadonlySet<Behaviour['kind']> = new Set(['refused', 'reset', 'close
 export class SimulatedRouter {
   readonly #farm: CacheFarm;
   readonly #monitorUrl: string;
+  readonly #spillsTo: RouterOptions['spillsTo'];
   readonly #now: () => number;
   readonly #models: readonly TrafficModel[];
   readonly #closing = new AbortController();
@@ -34,6 +37,7 @@ export class SimulatedRouter {
   constructor({ farm, world }: Pick<SimulatedCdn, 'farm' | 'world'>, options: RouterOptions) {
     this.#farm = farm;
     this.#monitorUrl = options.monitorUrl;
+    this.#spillsTo = options.spillsTo;
     this.#now = options.now ?? (() => performance.now());
     this.#models = [...options.demandKbps].map(([name, kbps]) => {
       const caches = world.caches.filter(({ cachegroup }) => cachegroup === name).map((cache) => cache.name);
@@ -64,6 +68,9 @@ export class SimulatedRouter {
   /** Moves the traffic by the time that has passed. */
   step(): void {
     for (const model of this.#models) {
+      model.spilledKbps = this.#models
+        .filter(({ cachegroup }) => this.#spillsTo?.get(cachegroup) === model.cachegroup)
+        .reduce((sum, { unroutedKbps }) => sum + unroutedKbps, 0);
       model.advance(this.#now());
       for (const { name, kbps } of model.report().caches)
         if (this.#farm.has(name)) void this.#farm.update(name, { kbps: Math.round(kbps) });

@@ -35,7 +35,9 @@ type WeightedCache = Mutable<RoutedCache> & { readonly weight: number };
 
 /** Spreads one cachegroup's demand over its available caches. What they cannot carry is lost. */
 export class TrafficModel {
-  readonly #cachegroup: CachegroupName;
+  /** The demand that other cachegroups spill to this one. It counts only as carried. */
+  spilledKbps = 0;
+  readonly cachegroup: CachegroupName;
   readonly #caches: readonly WeightedCache[];
   readonly #demandKbps: number;
   readonly #capacityOf: CapacityOf;
@@ -51,7 +53,7 @@ export class TrafficModel {
   ) {
     if (!(Number.isFinite(demandKbps) && demandKbps >= 0))
       throw new RangeError(`the demand of ${cachegroup.name} must be zero or more kbps, not ${demandKbps}`);
-    this.#cachegroup = cachegroup.name;
+    this.cachegroup = cachegroup.name;
     this.#demandKbps = demandKbps;
     this.#capacityOf = capacityOf;
     this.#nowMs = nowMs;
@@ -71,6 +73,11 @@ export class TrafficModel {
     }
   }
 
+  /** Its demand while none of its caches is available, and otherwise 0. */
+  get unroutedKbps(): number {
+    return this.#caches.some(({ isAvailable }) => isAvailable) ? 0 : this.#demandKbps;
+  }
+
   /** Moves the traffic and adds to the totals. Steps should be well below a second. */
   advance(nowMs: number): void {
     const elapsedMs = nowMs - this.#nowMs;
@@ -84,7 +91,7 @@ export class TrafficModel {
 
   report(): CachegroupTraffic {
     const caches = this.#caches.map(({ weight, ...cache }) => cache);
-    return { cachegroup: this.#cachegroup, caches, ...this.#totals };
+    return { cachegroup: this.cachegroup, caches, ...this.#totals };
   }
 
   resetTotals(): void {
@@ -97,7 +104,9 @@ export class TrafficModel {
     const weights = this.#sum(({ isAvailable, weight }) => (isAvailable ? weight : 0));
     for (const cache of this.#caches) {
       const capacityKbps = this.#capacityOf(cache.name);
-      const shareKbps = cache.isAvailable ? (this.#demandKbps * cache.weight) / weights : 0;
+      const shareKbps = cache.isAvailable
+        ? ((this.#demandKbps + this.spilledKbps) * cache.weight) / weights
+        : 0;
       const targetKbps = Math.min(shareKbps, capacityKbps);
       cache.kbps = Math.min(cache.kbps + (targetKbps - cache.kbps) * fraction, capacityKbps);
       cache.isDead = capacityKbps === 0;

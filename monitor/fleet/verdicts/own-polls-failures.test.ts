@@ -73,7 +73,11 @@ describe('a cache that dies', () => {
   });
 
   for (const [title, profile, expected] of [
-    ['is not polled early over a family that is overloaded', {}, []],
+    [
+      'is not polled early over a family that is overloaded',
+      { protection: { 'health.min.available.percent': 0 } },
+      [],
+    ],
     [
       'is polled early over an overloaded family if a minimum may keep that',
       { protection: { 'health.min.available.percent': 50 } },

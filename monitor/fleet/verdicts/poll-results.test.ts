@@ -132,7 +132,10 @@ describe("a deputy's report over IPv4", () => {
   });
 
   it('names no family for a broken exporter if the profile has no protections', () => {
-    assert.equal(opinion(NO_EXPORTER).text, `${UNMEASURED}bad HTTP status: 404`);
+    assert.equal(
+      opinion(NO_EXPORTER, { protection: { 'health.min.available.percent': 0 } }).text,
+      `${UNMEASURED}bad HTTP status: 404`,
+    );
   });
 
   it('does not let a minimum keep an ejected cache because its exporter breaks too', () => {

@@ -281,10 +281,7 @@ describe('a cache with both IP families', () => {
       'REPORTED - loadavg too high (40.00 > 25.00); overloaded on IPv6',
       overloadedOn('ipv6'),
     );
-    assert.match(
-      over(earlier(overloaded), newer, withMinimum).text,
-      /40\.00.*; overloaded on IPv4 and IPv6$/,
-    );
+    assert.match(over(earlier(overloaded), newer, withMinimum).text, /\(40\.00 > 25\.00\)$/);
   });
 
   it('names no overload that has ended since the latest poll saw it', () => {

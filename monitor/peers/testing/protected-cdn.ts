@@ -23,6 +23,7 @@ import { CombinedStates } from '../combined-states.ts';
 import { ErrorOutliers } from '../error-outliers.ts';
 import { type PeerAnswer, readPeerAnswer } from '../peer-answer.ts';
 import { PEERS, PeerStates } from '../peer-states.ts';
+import type { Traffic } from '../room.ts';
 
 export type Answer = 'good' | 'overloaded' | 'dead' | 'unmeasured' | 'not-available';
 
@@ -74,6 +75,8 @@ export class TestMonitor {
   readonly outliers: ErrorOutliers;
   /** While it is false, the polls of its peers have no result yet. */
   hearsPeers = true;
+  /** The traffic of each cache, as this monitor knows it. */
+  trafficOf = (_cache: string): Traffic => ({ kbps: null, fullKbps: null });
 
   constructor(name: string) {
     this.name = monitorName(name);
@@ -93,6 +96,7 @@ export class TestMonitor {
       isDistributed: false,
       onChange: ({ monitored }) => this.changed.push(monitored.name),
       endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
+      measure: (caches) => caches.map(({ monitored }) => this.trafficOf(monitored.name)),
       onEvent,
     });
     this.outliers = new ErrorOutliers(this.states);
