@@ -7,7 +7,9 @@ import { askAll } from '../router.ts';
 import {
   assertDown,
   behindFirewalls,
+  cachesOf,
   change,
+  crash,
   forbidDown,
   GROUPS,
   keepsDown,
@@ -40,6 +42,11 @@ function publish(cdn: SimulatedCdn, changes: Partial<SimulatedSnapshot>): void {
 /** Returns these edits for the caches whose names begin with `prefix`. */
 const edits = ({ caches }: SimulatedCdn, prefix: string, ...what: Edit[]) => ({
   edits: new Map(caches.flatMap(({ name }) => (name.startsWith(prefix) ? [[name, what] as const] : []))),
+});
+
+/** Returns the statuses of a snapshot that lacks the caches whose names begin with `prefix`. */
+const without = (cdn: SimulatedCdn, prefix: string) => ({
+  statuses: new Map(cachesOf(cdn, prefix).map((name) => [name, 'missing' as const])),
 });
 
 const documents = async (cdn: SimulatedCdn, route: string) =>
@@ -175,6 +182,21 @@ describe('the trial of a snapshot', () => {
     assert.deepEqual(await servedDates(await cdn.run(40_000)), [OLD]);
   });
 });
+
+for (const setup of ['groups', 'legacy mode'])
+  it(`with ${setup}, the loss of most caches that answer is held back, also after restarts, until they are shut down`, async () => {
+    const cdn = await started(behindFirewalls(cdnWith(SETUPS[setup])));
+    cdn.keepsDisks = true;
+    crash(cdn, 'b1');
+    await cdn.run(15_000);
+    publish(cdn, without(cdn, 'a'));
+    assert.deepEqual(await servedDates(await cdn.run(12_000)), [OLD]);
+    for (const monitor of cdn.monitors) monitor.kill();
+    assert.deepEqual(await servedDates(await cdn.start().run(25_000)), [OLD]);
+    assertDown(cdn, cachesOf(cdn, 'b1'));
+    crash(cdn, 'a');
+    assert.deepEqual(await servedDates(await cdn.run(20_000)), [NEW]);
+  });
 
 describe('a snapshot that a Go monitor serves', () => {
   const withGo = { modes: { 'a-0': 'go' }, unguarded: ['a-0'] } as const;

@@ -15,7 +15,7 @@ const VERDICTS: Readonly<Record<string, Verdict | null>> = {
 function monitorWith(reasons: { gate: string | null; quorum: string | null }, fetchSnapshot = () => {}) {
   const source = {
     combined: { get: (cache: string) => ({ agreed: VERDICTS[cache] ?? null }) },
-    peering: { notReadyReason: () => reasons.quorum },
+    peering: { states: { sorted: [] }, notReadyReason: () => reasons.quorum },
     gateClosedReason: () => reasons.gate,
   };
   return new AnsweringCaches(source, fetchSnapshot);

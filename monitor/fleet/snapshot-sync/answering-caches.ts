@@ -2,11 +2,18 @@ import type { CacheName } from '../../../common/ids.ts';
 import type { CountAnswering, Removal } from '../../../common/snapshot/guards/shrink-guard.ts';
 import { findingsOf } from '../../health/findings.ts';
 import type { Verdict } from '../../health/verdict.ts';
+import type { PeerState } from '../../peers/peer-states.ts';
+
+/** Monitors that restart together get this long to hear each other, because a cache may answer only one of them. */
+const FIRST_ANSWER_MS = 20_000;
 
 /** The parts of a monitor that know the verdicts, and whether routers may have them. */
 export interface VerdictSource {
   readonly combined: { get(cache: CacheName): { readonly agreed: Verdict | null } | undefined };
-  readonly peering: { notReadyReason(): string | null };
+  readonly peering: {
+    readonly states: { readonly sorted: readonly Pick<PeerState<string>, 'lastSuccessMs' | 'since'>[] };
+    notReadyReason(): string | null;
+  };
   gateClosedReason(): string | null;
 }
 
@@ -28,7 +35,16 @@ export class AnsweringCaches {
     if (this.#isAwaited) return null;
     const countOf = (caches: readonly CacheName[]): number =>
       caches.filter((cache) => answers(source.combined.get(cache)?.agreed ?? null)).length;
-    return { missing: countOf(missing), kept: countOf(kept) };
+    const counts = { missing: countOf(missing), kept: countOf(kept) };
+    const hasDead = counts.missing < missing.length || counts.kept < kept.length;
+    return hasDead && this.#awaitsPeer ? null : counts;
+  }
+
+  get #awaitsPeer(): boolean {
+    return this.#source.peering.states.sorted.some(
+      ({ lastSuccessMs, since }) =>
+        lastSuccessMs === null && since && Date.now() - since.timeMs < FIRST_ANSWER_MS,
+    );
   }
 
   /** Call it when the readiness gate opens, so that a snapshot which waits for that is decided immediately. */
