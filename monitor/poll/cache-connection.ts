@@ -325,7 +325,7 @@ export class CacheConnection implements ExchangeConnection {
     const isDropped = error === null || isConnectionDropped(error);
     // The server may close a kept-alive connection just as it is reused. Retry once on a new one.
     if (isDropped && wasReused) exchange.resend();
-    else if (isDropped && parser.endsAtClose) exchange.onEnd();
+    else if (error === null && parser.endsAtClose) exchange.onEnd();
     else exchange.onError(error ?? new ResponseError(parser.isTruncated ? 'truncated' : 'closed'));
   }
 

@@ -113,6 +113,12 @@ describe('a poll fails', () => {
       /: read: connection reset by peer$/,
     ],
     [
+      'a reset in a body without a length',
+      (s) => onRequest(s, () => s.write('HTTP/1.0 200 OK\r\n\r\nhalf', () => s.resetAndDestroy())),
+      'reset',
+      /^reading body: read: connection reset by peer$/,
+    ],
+    [
       'a length that is too large',
       says(head(LIMIT + 1), 'a'),
       'too_large',

@@ -113,6 +113,15 @@ describe('a poll with a service URL', () => {
     });
   }
 
+  for (const framing of ['', 'Transfer-Encoding: chunked\r\n']) {
+    it(`fails if a reset ends a body ${framing === '' ? 'without a length' : 'between two chunks'}`, async (t) => {
+      const { poll } = await cacheOf(t, ({ socket }) =>
+        socket.write(`HTTP/1.1 200 OK\r\n${framing}\r\n2\r\nab\r\n`, () => socket.resetAndDestroy()),
+      );
+      assert.match(failureOf(await poll()).text, /reading body: read: connection reset by peer$/);
+    });
+  }
+
   it('replaces its connection after 15 s, and closes the old one afterwards', async (t) => {
     const open: unknown[] = [];
     const { poll, timers, server } = await cacheOf(t, (_, response) => {
