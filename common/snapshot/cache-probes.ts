@@ -6,10 +6,19 @@ import { findServiceAddresses, type ServiceAddresses } from './service-addresses
 
 /** One way to poll a cache. If a cache has several probes, they alternate. */
 export type Probe = { readonly family: Family; readonly service?: ServiceUrl } & (
-  | { readonly kind: 'http'; readonly url: string }
+  | { readonly kind: 'http'; readonly url: string; readonly own?: OwnPorts }
   /** Requests no payload: `health.polling.type` noop. */
   | { readonly kind: 'noop' }
 );
+
+/** Where a cache serves its clients. It is set if the payload comes from another port, and there is no service URL. */
+export interface OwnPorts {
+  readonly address: string;
+  /** The ports for HTTP and HTTPS. */
+  readonly ports: readonly number[];
+  /** Those that the config names. The others are defaults, which the cache may not use. */
+  readonly stated: readonly number[];
+}
 
 export const usesNetwork = ({ kind, service }: Probe): boolean => kind === 'http' || service !== undefined;
 
@@ -46,7 +55,8 @@ export function planProbes(
       server.managementAddress,
     );
     if (!noop && !isHttpUrl(url)) return notHttp('health.polling.url', url);
-    const probe: Probe = noop ? { kind: 'noop', family } : { kind: 'http', family, url };
+    const own = noop || profile.service ? null : ownPorts(server, profile, `${addresses[family]}`, url);
+    const probe: Probe = noop ? { kind: 'noop', family } : { kind: 'http', family, url, ...(own && { own }) };
     const service = profile.service && {
       ...profile.service,
       ...(host !== undefined && { host }),
@@ -56,6 +66,17 @@ export function planProbes(
     probes.push(service === undefined ? probe : { ...probe, service });
   }
   return probes;
+}
+
+/** Returns the ports that must be checked beside the payload at `url`, or null if the cache itself sends that. */
+function ownPorts(server: CacheServer, profile: Profile, address: string, url: string): OwnPorts | null {
+  const { protocol, port } = new URL(url);
+  const ports = [...new Set([server.port || 80, server.httpsPort || 443])];
+  if (ports.includes(Number(port || (protocol === 'https:' ? 443 : 80)))) return null;
+  const stated = ports.filter((one) => one === server.port || one === server.httpsPort);
+  // Without a port in the config, the URL of any other format names the cache's own.
+  if (stated.length === 0 && profile.pollingFormat !== 'prometheus') return null;
+  return ports.every((one) => one > 0 && one <= 65_535) ? { address, ports, stated } : null;
 }
 
 /** Returns a human-readable reason why every poll of a cache would fail, or null if it can be polled. */

@@ -74,7 +74,6 @@ export function planHealth(
       ...limitWarnings(monitoring, statPolling),
       ...protectionWarnings(monitoring),
       ...uncountedErrors(monitoring, monitoredCaches, statPolling),
-      ...uncheckedServices(monitoring, monitoredCaches),
       ...unmeasuredWarnings(unmeasuredCaches(monitoring, monitoredCaches)),
     ],
   };
@@ -133,21 +132,6 @@ function uncountedErrors(
     const why = whyErrorsAreUncounted(profiles.get(name)?.pollingFormat ?? '', statPolling);
     return why === null ? [] : [inProfile(name, `health.errors.max.percent is not checked: ${why}`)];
   });
-}
-
-function uncheckedServices(
-  { profiles }: Snapshot['monitoring'],
-  monitoredCaches: readonly MonitoredCache[],
-): readonly Warning[] {
-  const used = new Set(monitoredCaches.map(({ server }) => server.profile));
-  return [...profiles.values()]
-    .filter(
-      ({ name, pollingFormat, service }) => used.has(name) && pollingFormat === 'prometheus' && !service,
-    )
-    .map(({ name }) => ({
-      profile: name,
-      text: ' has the format prometheus and no health.service.url: node_exporter answers even if the cache is dead, so a dead cache stays available; set the parameter to a URL that the cache serves',
-    }));
 }
 
 /** Returns the caches that have a bandwidth threshold but no monitored interface. */

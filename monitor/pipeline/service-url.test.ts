@@ -141,20 +141,13 @@ describe('health.service.url', () => {
     );
   });
 
-  it('is missed only by the format prometheus', () => {
+  it('is needed by no format', () => {
     const warningsOf = (parameters: Readonly<Record<string, unknown>>) =>
       planHealth(snapshotWith(parameters), { cachePollingProtocol: 'both', statPolling: false }).warnings.map(
         warningText,
       );
     const format = { 'health.polling.format': 'prometheus' };
-    assert.match(
-      warningsOf(format).join(),
-      /^profile "EDGE1" has the format prometheus and no health\.service\.url/,
-    );
-    assert.deepEqual(
-      [warningsOf({ ...format, 'health.service.url': 'http://${hostname}/' }), warningsOf({})],
-      [[], []],
-    );
+    assert.deepEqual([warningsOf(format), warningsOf({})], [[], []]);
   });
 
   it('tells a silent service from a silent cache', () => {

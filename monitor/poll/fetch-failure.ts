@@ -62,9 +62,9 @@ export interface FetchFailure {
   readonly isEvicted?: true;
   /** For a TLS error: whose certificate the other side does not accept. */
   readonly untrusted?: 'server' | 'client';
-  /** The service URL, if that is the request that failed. */
+  /** The service URL or the cache's own port, if that is what failed. */
   readonly url?: string;
-  /** True if only the service URL failed, while the cache sent its payload. */
+  /** True if only that failed, while the cache sent its payload. */
   readonly hasPayload?: boolean;
   /** Set if only the payload failed, while the service URL passed. */
   readonly isServing?: true;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { CacheName } from '../../common/ids.ts';
 import { type Probe, planProbes } from '../../common/snapshot/cache-probes.ts';
 import {
@@ -101,7 +102,7 @@ const sameProbe = (a: Probe, b: Probe | undefined): boolean =>
   headersKey(a.service?.headers) === headersKey(b.service?.headers) &&
   a.service?.statuses?.join() === b.service?.statuses?.join() &&
   a.service?.body === b.service?.body &&
-  (a.kind === 'noop' || (b.kind === 'http' && a.url === b.url));
+  (a.kind === 'noop' || (b.kind === 'http' && a.url === b.url && isDeepStrictEqual(a.own, b.own)));
 
 const targetOf = (server: CacheServer, profile: Profile, probes: readonly Probe[]): PollTarget => ({
   cache: server.name,

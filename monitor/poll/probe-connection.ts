@@ -6,11 +6,12 @@ import { CloseHints, type CloseHintsOptions } from './close-hints.ts';
 import { durationOf, evictedOutcome, type FetchOutcome, type ServiceTime } from './fetch-outcome.ts';
 import { type GzipGuard, mayCrashOnGzip } from './gzip-guard.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
+import { type PayloadConnection, PortCheck } from './port-check.ts';
 import { aliasesOf } from './redirect.ts';
 import { RetryingConnection, type RetryingConnectionOptions } from './retrying-connection.ts';
 
-export interface ProbeConnection extends Pick<RetryingConnection, 'fetch' | 'reconnect' | 'close'> {
-  /** Like `reconnect`, for the service URL. */
+export interface ProbeConnection extends PayloadConnection {
+  /** Like `reconnect`, for the service URL or the cache's own ports. */
   reconnectService?(): void;
 }
 
@@ -53,6 +54,8 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
             ? () => options.gzip?.allows(target, probe.url, monotonicNow()) ?? false
             : undefined,
         });
+  if (probe.kind === 'http' && probe.own !== undefined)
+    return new PortCheck(payload, probe.own, options.timers ?? systemTimers, timeoutMs);
   if (probe.service === undefined) return payload;
   return new ServiceCheck(payload, {
     ...options,
