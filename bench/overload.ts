@@ -33,8 +33,8 @@ interface Setup {
 const WARMUP_MS = 15_000;
 const GOAL_PERCENT = 98;
 
-/** Seven caches are over their threshold at the first load, and eight at the second have room for all of it. */
-const SPILL_LOADS = [90, 5];
+/** Half of the first cachegroup dies. The rest is then full, and the second has room for all of its demand. */
+const SPILL_LOADS = [75, 10];
 
 /** Kills a cache in one cachegroup for each load and protection, and prints what the others carry. */
 export async function measureOverload(options: OverloadOptions): Promise<void> {
@@ -103,8 +103,9 @@ async function run(
   stack.defer(() => monitor.stop());
 
   await sleep(WARMUP_MS);
-  const victims = cdn.world.caches.filter(isVictim);
-  for (const { name } of spills ? victims.filter(({ cachegroup }) => cachegroup === first) : victims)
+  const { caches } = cdn.world;
+  const half = caches.filter(({ cachegroup }) => cachegroup === first).filter((_, at) => at % 2 === 0);
+  for (const { name } of spills ? half : caches.filter(isVictim))
     await cdn.farm.update(name, { behaviour: { kind: 'refused' } });
   router.resetTotals();
   await sleep(measureMs);
@@ -135,5 +136,5 @@ function spillLine([full, neighbour]: readonly CachegroupTraffic[]): string {
   const spilledBits = neighbour.carriedBits - neighbour.demandBits;
   const share = spilledBits / full.demandBits;
   const result = share > 0.01 ? 'spills' : 'DOES NOT spill';
-  return `With the defaults, a full cachegroup ${result}: a neighbour with room carries ${percent(share)} of its demand, and both together ${percent(share + full.carriedBits / full.demandBits)}`;
+  return `With the defaults, a full cachegroup ${result}: a neighbour with room carries ${percent(share)} of its demand, and both together ${percent(share + full.carriedBits / full.demandBits)}; alone it could carry ${percent(full.possibleBits / full.demandBits)}`;
 }

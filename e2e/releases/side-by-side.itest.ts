@@ -78,6 +78,13 @@ async function runBeside(t: TestContext, released: Program): Promise<void> {
       return choices.includes([...new Set(pollers.map(({ group }) => group))].join());
     });
 
+  await t.test('because the default protections wait', async () => {
+    for (const { folder } of fleet.monitors)
+      await until('no protection to be in force', async () => {
+        return JSON.parse((await folder.get(`/api/cache?name=${name}`)).text).protection === null;
+      });
+  });
+
   await t.test('while caches fail and recover', failEach);
 
   await t.test('while another group takes over after a lost path, and hands back', async () => {
