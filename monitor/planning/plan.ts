@@ -44,15 +44,12 @@ export interface PlanInput {
 export function planMonitoring(input: PlanInput): Plan {
   const { snapshot, crConfigServices, settings, self, hostFamilies, assignment, olderPeers = [] } = input;
   const monitoring = withHttpsPorts(snapshot);
-  const {
-    health: stated,
-    targets,
-    warnings,
-  } = planHealth({ ...snapshot, monitoring }, settings, crConfigServices);
-  const withDefaults = withDefaultProtections(stated.monitoredCaches, monitoring, settings.statPolling);
-  const isWaiting =
-    olderPeers.length > 0 && withDefaults.some((cache, at) => cache !== stated.monitoredCaches[at]);
-  const health = isWaiting ? stated : { ...stated, monitoredCaches: withDefaults };
+  const planned = planHealth({ ...snapshot, monitoring }, settings, crConfigServices);
+  const { targets, warnings } = planned;
+  const stated = planned.health.monitoredCaches;
+  const withDefaults = withDefaultProtections(stated, monitoring, settings.statPolling);
+  const isWaiting = olderPeers.length > 0 && withDefaults.some((cache, at) => cache !== stated[at]);
+  const health = { ...planned.health, monitoredCaches: isWaiting ? stated : withDefaults };
   const parameters = pollingParameters(monitoring);
   const caches = { health, monitoring, crConfigServices, parameters, settings };
   const peerOptions = {

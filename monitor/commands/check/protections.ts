@@ -13,7 +13,7 @@ export function protectionLines(caches: readonly MonitoredCache[], isFromFile = 
     const names = same.map(([name]) => name).sort();
     return `protections of ${counted(names, 'profile')}${from('rascal.properties')}: ${text}`;
   });
-  const percent = caches.find(({ type }) => type === 'EDGE')?.protection?.cdnMinPercent ?? 0;
+  const percent = caches.reduce((most, { protection }) => Math.max(most, protection?.cdnMinPercent ?? 0), 0);
   const minimum = percent > 0 ? `health.min.available.percent ${percent}` : 'none';
   return [...lines, `protections of the monitors' profile${from('rascal-config.txt')}: ${minimum}`];
 }
