@@ -39,7 +39,7 @@ function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
     names: new FollowedNames({
       log: context.logs.for('poll'),
       backupFile: () => '',
-      poll: assert.fail,
+      requests: { passes: assert.fail, ask: assert.fail },
       testerOf: assert.fail,
     }),
     fill: (config) => config,

@@ -27,8 +27,8 @@ interface KnownName {
  * time. While the name server is slow or down, the last known addresses are used.
  */
 export class HostNames {
-  /** Returns the addresses that replace a lookup, if the program follows this name by itself and has any. */
-  chosen: (name: string) => readonly string[] = () => [];
+  /** Returns the addresses or the error that replace a lookup, if the program follows this name by itself. */
+  chosen: (name: string) => readonly string[] | Error = () => [];
   readonly #resolve: (name: string) => Promise<readonly LookupAddress[]>;
   readonly #timers: Timers;
   readonly #names = new Map<string, KnownName>();
@@ -100,7 +100,9 @@ export class HostNames {
   }
 
   #lookUp(name: string, known: KnownName): Promise<readonly LookupAddress[]> {
-    const chosen = this.chosen(name).map((address) => ({ address, family: isIP(address) }));
+    const result = this.chosen(name);
+    if (result instanceof Error) return Promise.reject(result);
+    const chosen = result.map((address) => ({ address, family: isIP(address) }));
     if (chosen.length > 0) {
       if (known.checked.length === 0) known.checked = chosen;
       return Promise.resolve(chosen);

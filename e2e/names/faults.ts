@@ -152,6 +152,17 @@ await step('half a lookup, a deleted name, weighted records and an early move', 
   await untilHealth(AT.wildcard, UNKNOWN);
 });
 
+await step('a parking page at the new address', async () => {
+  await cdn.startParkingPage(AT.moved);
+  await untilAll(
+    '/api/overview',
+    /127\.0\.8\.6 is not used, because it answers 200 text\/html, and not 204/,
+    [2],
+  );
+  await untilHealth(AT.moved, UNKNOWN);
+  cdn.stopCache(AT.moved);
+});
+
 await step('the move, once the new address answers', async () => {
   await cdn.startCaches([AT.moved]);
   await untilHealth(AT.moved, UP);
@@ -186,6 +197,15 @@ await step('a monitor that gets the address of another, slow machine', async () 
 await step('both addresses of the weighted records', async () => {
   await untilLog(/several addresses of one IP family for 1 host name \(weighted\.test\)/);
   for (const key of [AT.weighted, AT.weighted2]) await untilHealth(key, UP);
+});
+
+await step('one of them dies', async () => {
+  // A monitor may still have its verdict from that address.
+  healthy.delete('weighted');
+  cdn.stopCache(AT.weighted2);
+  await untilHealth(AT.weighted2, UNKNOWN);
+  await untilHealth(AT.weighted, UP);
+  healthy.add('weighted');
 });
 
 if (isFullRun)

@@ -78,6 +78,14 @@ export class NamedCdn {
     }
   }
 
+  async startParkingPage(address: string): Promise<void> {
+    const server = createServer((_, response) =>
+      response.setHeader('Content-Type', 'text/html').end('For sale'),
+    );
+    this.#caches.set(address, server);
+    await once(server.listen(80, address), 'listening');
+  }
+
   stopCache(address: string): void {
     this.#caches.get(address)?.close().closeAllConnections();
   }

@@ -6,7 +6,9 @@ import { CacheSecrets } from '../config/cache-secrets.ts';
 import { CacheTls } from '../config/cache-tls.ts';
 import type { Environment } from '../config/read-settings.ts';
 import type { MonitorSettings } from '../config/settings.ts';
+import { planTarget } from '../poll/poll-targets.ts';
 import { FollowedNames, type FollowedNamesOptions } from './followed-names.ts';
+import { askService } from './names/service-answer.ts';
 import { TrialPolls } from './trial-polls.ts';
 
 export interface CacheAccessOptions extends Pick<FollowedNamesOptions, 'testerOf'> {
@@ -28,14 +30,21 @@ export class CacheAccess {
 
   constructor({ settings, environment, userAgent, log, testerOf, onChange }: CacheAccessOptions) {
     this.#secrets = new CacheSecrets(environment, log);
-    const trials = new TrialPolls(
-      { userAgent, settings, secureContext: () => this.secureContext },
-      this.#end.signal,
-    );
+    const [secureContext, { signal }] = [() => this.secureContext, this.#end];
+    const trials = new TrialPolls({ userAgent, settings, secureContext }, signal);
     this.names = new FollowedNames({
       ...{ log, testerOf, onChange },
       backupFile: () => settings().tmConfigBackupFile,
-      poll: (cache, config) => trials.poll(cache, this.#secrets.fill(config)),
+      requests: {
+        passes: async (cache, config) =>
+          [...(await trials.poll(cache, this.#secrets.fill(config))).values()].includes(null),
+        ask: async (cache, config) => {
+          const server = config.caches.get(cache);
+          const target =
+            server && planTarget(server, this.#secrets.fill(config), settings().cachePollingProtocol);
+          return typeof target === 'object' ? askService(target, { userAgent, secureContext, signal }) : null;
+        },
+      },
     });
     this.#watchers = [
       new FileWatcher({

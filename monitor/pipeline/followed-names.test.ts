@@ -62,9 +62,11 @@ describe('caches that are listed by name', () => {
   it('do not move when DNS rotates their addresses', async () => {
     const addresses = [B, A];
     const monitor = await monitorOf({ 'e0.test': addresses }, [A, B]);
+    await monitor.pass(3000);
+    const { changes } = monitor;
     addresses.reverse();
     await monitor.pass(30_000);
-    assert.deepEqual([monitor.polled, monitor.changes], [[A], 0]);
+    assert.deepEqual([monitor.polled, monitor.changes], [[A], changes]);
     assert.match(monitor.lines.join(), /several addresses of one IP family/);
   });
 
@@ -122,7 +124,7 @@ describe('caches that are listed by name', () => {
   });
 
   it('cost at most 100 lookups a second, in turn even while the file is edited', async () => {
-    const zone = new Proxy({}, { get: () => [A] });
+    const zone = new Proxy({}, { get: (_, name: string) => [`2001:db8::${name.replace(/\D/g, '')}`] });
     const monitor = await monitorOf(zone, [], {}, 2000);
     monitor.queries.length = 0;
     for (let second = 0; second < 20; second++) {
@@ -323,7 +325,7 @@ describe('the addresses file', () => {
       [monitor.polled, monitor.known],
       [
         [`${A} ${A6}`, B6],
-        [A, B, A6],
+        [A, A6],
       ],
     );
     await monitor.names.stop();

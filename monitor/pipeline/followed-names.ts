@@ -3,24 +3,20 @@ import { bareName } from '../../common/final-dot.ts';
 import { hostNames, hostOf } from '../../common/http/host-names.ts';
 import type { CacheName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
-import {
-  type CacheServer,
-  type MonitoringConfig,
-  parseServerStatus,
-} from '../../common/snapshot/monitoring.ts';
-import type { Timers } from '../../common/time.ts';
+import type { CacheServer, MonitoringConfig } from '../../common/snapshot/monitoring.ts';
+import { systemTimers, type Timers } from '../../common/time.ts';
 import { AddressBook } from './names/address-book.ts';
-import { firstOfEachFamily } from './names/addresses.ts';
+import { AddressGuard, type CacheRequests } from './names/address-guard.ts';
 import type { Tester } from './names/known-name.ts';
 import { type NameSystem, systemNames } from './names/look-up.ts';
+import { NamedCaches, withAddresses } from './names/named-caches.ts';
 import { SideFile } from './side-file.ts';
-import type { TrialPolls } from './trial-polls.ts';
 
 export interface FollowedNamesOptions {
   readonly log: Pick<Log, 'warning' | 'info'>;
   readonly backupFile: () => string;
-  /** Gets a config whose caches have their addresses, and no passwords yet. */
-  readonly poll: TrialPolls['poll'];
+  /** Their configs have no passwords yet. */
+  readonly requests: CacheRequests;
   /** Returns null until there is a plan. */
   readonly testerOf: (cache: CacheName) => Tester | null;
   /** Called when `fill` has another result. Without it, nothing is written to disk. */
@@ -46,19 +42,20 @@ export class FollowedNames {
   readonly #hosts: AddressBook;
   readonly #options: FollowedNamesOptions;
   readonly #file: SideFile;
-  #config: MonitoringConfig | null = null;
+  readonly #guard: AddressGuard;
   /** Both are keyed by bare name. */
   #servers: ReadonlyMap<string, readonly CacheServer[]> = new Map();
   #urls: ReadonlyMap<string, readonly string[]> = new Map();
   #saving = Promise.resolve();
 
   constructor(options: FollowedNamesOptions) {
-    const { log, backupFile, timers, system = systemNames() } = options;
+    const { log, backupFile, requests, timers = systemTimers, system = systemNames() } = options;
     this.#options = options;
+    this.#guard = new AddressGuard({ requests, timers, knownAs: (name) => this.caches.get(name) });
     this.caches = new AddressBook({
-      ...{ log, system, timers, owners: 'caches' },
+      ...{ log, system, timers, owners: 'caches', guard: this.#guard },
       testerOf: (name) => this.#testerOf(name),
-      tryAddress: (name, address) => this.#answersPoll(name, address),
+      tryAddress: (known, address) => this.#guard.try(known, address),
       onChange: (hasNewAddresses) => {
         this.#save();
         if (hasNewAddresses) options.onChange?.();
@@ -67,7 +64,8 @@ export class FollowedNames {
     this.#hosts = new AddressBook({
       ...{ log, system, timers, owners: 'monitors and exporters' },
       testerOf: () => 'here',
-      tryAddress: (name, address) => acceptsAny(address, this.#urls.get(name) ?? []),
+      tryAddress: async ({ name }, address) =>
+        (await acceptsAny(address, this.#urls.get(bareName(name)) ?? [])) ? 'works' : 'fails',
       onChange: () => this.#save(),
     });
     this.#file = new SideFile({
@@ -94,11 +92,13 @@ export class FollowedNames {
       name: one.string('name'),
       addresses: one.strings('addresses').filter(isIP),
       isAbsolute: one.boolean('isAbsolute'),
+      answer: one.string('answer') || undefined,
+      usesWildcard: one.boolean('usesWildcard'),
       isHost: one.boolean('isHost'),
     }));
     this.caches.restore(saved.filter(({ isHost }) => !isHost));
     this.#hosts.restore(saved.filter(({ isHost }) => isHost));
-    hostNames.chosen = (name) => this.#addressesOfHost(name);
+    hostNames.chosen = (name) => this.#chosenFor(name);
   }
 
   /**
@@ -106,10 +106,11 @@ export class FollowedNames {
    * The caller then applies the config, so `onChange` is not called for what is known by then.
    */
   async followCaches(config: MonitoringConfig, patienceMs?: number): Promise<void> {
-    const servers = [...config.caches.values()].filter(({ followsDns }) => followsDns);
-    this.#config = servers.length > 0 ? config : null;
-    this.#servers = Map.groupBy(servers, ({ fqdn }) => bareName(fqdn));
-    if (this.caches.follow(servers.map(({ fqdn }) => fqdn))) await this.caches.settle(patienceMs);
+    const caches = new NamedCaches(config);
+    this.#servers = caches.byName;
+    this.#guard.follow(caches.byName.size > 0 ? caches : null);
+    const names = [...caches.byName.values()].flat().map(({ fqdn }) => fqdn);
+    if (this.caches.follow(names)) await this.caches.settle(patienceMs);
     this.#save();
   }
 
@@ -124,7 +125,7 @@ export class FollowedNames {
   fill(config: MonitoringConfig): MonitoringConfig {
     const caches = new Map<CacheName, CacheServer>();
     for (const server of config.caches.values()) {
-      const addresses = server.followsDns && this.caches.get(server.fqdn)?.addresses;
+      const addresses = server.followsDns && this.caches.get(server.fqdn)?.polled;
       if (addresses?.length) caches.set(server.name, withAddresses(server, addresses));
     }
     return caches.size === 0 ? config : { ...config, caches: new Map([...config.caches, ...caches]) };
@@ -142,15 +143,20 @@ export class FollowedNames {
     return (['here', 'elsewhere', 'unconfirmed'] as const).find((one) => testers.includes(one)) ?? null;
   }
 
-  /** Returns true if one of the caches with this name passes a poll at the address. */
-  async #answersPoll(name: string, address: string): Promise<boolean> {
-    for (const server of this.#servers.get(name) ?? []) {
-      if (this.#config === null || parseServerStatus(server.status) === 'OFFLINE') continue;
-      const caches = new Map([[server.name, withAddresses(server, [address])]]);
-      const errors = await this.#options.poll(server.name, { ...this.#config, caches });
-      if ([...errors.values()].includes(null)) return true;
+  /** A cache without an address is polled by name. These polls must not find what the guard keeps from it. */
+  #chosenFor(name: string): readonly string[] | Error {
+    const [ofHost, cache] = [this.#addressesOfHost(name), this.caches.get(name)];
+    if (cache === undefined || cache.addresses.length > 0) return ofHost;
+    const usable = ofHost.filter((one) => !cache.isRefused || !cache.answers.latest.includes(one));
+    if (usable.length > 0) return usable;
+    if (cache.isRefused) {
+      const reason = [...cache.refusals.values()][0] ?? 'it may belong to another machine';
+      return Object.assign(new Error(`the address from DNS is not used, because ${reason}`), {
+        code: 'ENOTFOUND',
+      });
     }
-    return false;
+    this.caches.lookUpSoon(cache);
+    return cache.error ?? [];
   }
 
   #addressesOfHost(name: string): readonly string[] {
@@ -168,17 +174,6 @@ export class FollowedNames {
     const hosts = this.#hosts.saved.map((one) => ({ ...one, isHost: true }));
     this.#saving = this.#file.write([...hosts, ...this.caches.saved]);
   }
-}
-
-/** The first address of each IP family is the service address. */
-function withAddresses(server: CacheServer, all: readonly string[]): CacheServer {
-  const polled = firstOfEachFamily(all);
-  const addresses = all.map((address) => ({
-    address,
-    gateway: null,
-    serviceAddress: polled.includes(address),
-  }));
-  return { ...server, interfaces: server.interfaces.map((one) => ({ ...one, addresses })) };
 }
 
 async function acceptsAny(host: string, urls: readonly string[]): Promise<boolean> {

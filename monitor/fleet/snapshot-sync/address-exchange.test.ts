@@ -10,7 +10,7 @@ import type { Tester } from '../../pipeline/names/known-name.ts';
 import { configOf, NamedMonitor, STEP_MS, type Zone } from '../../pipeline/testing/named-cdn.ts';
 import { AddressExchange } from './address-exchange.ts';
 
-const [A, B, WRONG] = ['192.0.2.1', '192.0.2.2', '192.0.2.99'];
+const [A, B, WRONG, PARKING] = ['192.0.2.1', '192.0.2.2', '192.0.2.99', '192.0.2.100'];
 const config = await configOf(1);
 
 interface Member {
@@ -22,17 +22,18 @@ interface Member {
 }
 
 /** Monitors in a row, each of which hears only its neighbours. */
-async function fleetOf(members: readonly Member[], site = '') {
+async function fleetOf(members: readonly Member[], site = '', cdn = config) {
   const [timers, alive, zone] = [new ManualTimers(), new Set([A]), { 'e0.test': [A] } as Zone];
   async function started({ tester, isFirewalled, ...own }: Member, index: number) {
     const options = {
       zone,
       ...own,
       timers,
+      answers: { [PARKING]: '200 text/html' },
       alive: isFirewalled ? new Set<string>() : alive,
       testerOf: () => tester,
     };
-    const [monitor, name] = [new NamedMonitor(config, options), `${site}tm-${index}`];
+    const [monitor, name] = [new NamedMonitor(cdn, options), `${site}tm-${index}`];
     await monitor.follow();
     const heard = new Map<number, { state: SnapshotState; outcome: 'answered' }>();
     return Object.assign(monitor, { name, heard, exchange: new AddressExchange(name, monitor.names.caches) });
@@ -156,6 +157,36 @@ describe('a monitor that polls a cache', () => {
       await fleet.untilStarted(0);
       assert.deepEqual([fleet.polled(), fleet.monitors[0]?.changes], [[A, A], 1]);
     });
+
+  for (const [fault, records] of Object.entries({
+    'one name is parked': { 'e0.test': [PARKING] },
+    'all names are parked': { 'e0.test': [PARKING], 'e1.test': [PARKING] },
+    'one name has the address of the other': { 'e1.test': [A] },
+  }))
+    for (const index of [0, 1])
+      it(`shares its addresses if ${fault}, and monitor ${index} starts without data`, async () => {
+        const fleet = await fleetOf([HERE, ELSEWHERE], '', await configOf(2));
+        fleet.zone['e1.test'] = [B];
+        fleet.alive.add(B).add(PARKING);
+        await fleet.pass(12_000);
+        Object.assign(fleet.zone, records);
+        await fleet.restart(index);
+        await fleet.untilStarted(index);
+        assert.deepEqual(fleet.polled(), [A, B, A, B]);
+        await fleet.pass(30_000);
+        assert.deepEqual(fleet.polled(), [A, B, A, B]);
+      });
+
+  it('ignores another monitor that polls a parking page, even if the cache is dead', async () => {
+    const fleet = await fleetOf([HERE, HERE]);
+    await fleet.pass(5000);
+    fleet.alive.add(PARKING).delete(A);
+    fleet.zone['e0.test'] = [PARKING];
+    await fleet.restart(1);
+    await fleet.pass(15_000);
+    const [first] = fleet.monitors;
+    assert.deepEqual([first?.polled, first?.exchange.polledElsewhereBy('tm-1')], [[A], new Set(['e0.test'])]);
+  });
 
   it("does not revive a deleted cache with a search domain's wildcard if it starts without data", async () => {
     const fleet = await fleetOf([HERE, HERE, ELSEWHERE]);

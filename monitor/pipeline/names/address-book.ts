@@ -3,20 +3,24 @@ import { bareName } from '../../../common/final-dot.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { systemTimers, type Timers } from '../../../common/time.ts';
-import { areSame, type Sighting } from './addresses.ts';
+import type { AddressGuard } from './address-guard.ts';
+import { areSame, firstOfEachFamily, type Sighting, type Trial } from './addresses.ts';
 import { KnownName, type SavedName, type Tester } from './known-name.ts';
 import { lookUp, type NameSystem } from './look-up.ts';
 import { NameProblems, type ProblemKind } from './name-problems.ts';
 import { TaskQueue } from './task-queue.ts';
+import { Wildcards } from './wildcards.ts';
 
 export interface AddressBookOptions {
   /** Only caches are expected to have one address in each IP family. */
   readonly owners: 'caches' | 'monitors and exporters';
   readonly log: Pick<Log, 'warning' | 'info'>;
   readonly system: NameSystem;
-  /** Gets a bare name, like `tryAddress`. Returns null while that is unknown. */
+  /** Gets a bare name. Returns null while that is unknown. */
   readonly testerOf: (name: string) => Tester | null;
-  readonly tryAddress: (name: string, address: string) => Promise<boolean>;
+  readonly tryAddress: (known: KnownName, address: string) => Promise<Trial>;
+  /** Without it, a name takes the first addresses that DNS gives. */
+  readonly guard?: Pick<AddressGuard, 'adopt' | 'isDue' | 'check' | 'noteAnswer'>;
   /** Called at most once a tick, when `saved` has changed. */
   readonly onChange: (hasNewAddresses: boolean) => void;
   readonly timers?: Timers | undefined;
@@ -39,6 +43,7 @@ const REPEATS = 3;
 
 /** The pause between two trials of a name's addresses. */
 const RETRY_MS = 3000;
+const TICKS_PER_CHECK = RETRY_MS / TICK_MS;
 
 /** Other monitors get this long to see the same change in DNS, before a difference is a problem. */
 const GRACE_MS = 12_000;
@@ -85,6 +90,15 @@ export class AddressBook {
     (known) => this.#review(known),
     () => this.#noteIdle(),
   );
+  readonly #checks = new TaskQueue<KnownName>(
+    MAX_RUNNING,
+    (known) => this.#check(known),
+    () => {},
+  );
+  /** These have their first answer. They wait for the other lookups, which may give other names the same address. */
+  readonly #newcomers = new Set<KnownName>();
+  readonly #wildcards: Wildcards;
+  #ticks = 0;
   #table: AddressTable | null = null;
   /** The lookups of this tick. Its fraction counts towards the next one. */
   #credit = 0;
@@ -96,6 +110,7 @@ export class AddressBook {
   constructor(options: AddressBookOptions) {
     this.#options = options;
     this.#timers = options.timers ?? systemTimers;
+    this.#wildcards = new Wildcards(options.system, this.#timers);
     this.problems = new NameProblems(options.owners, options.log);
   }
 
@@ -111,7 +126,7 @@ export class AddressBook {
   get saved(): readonly SavedName[] {
     return [...this.#restored.values(), ...this.#names.values()]
       .filter(({ inUse }) => inUse.length > 0)
-      .map(({ name, addresses, isAbsolute }) => ({ name, addresses, isAbsolute }))
+      .map(({ saved }) => saved)
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -124,6 +139,7 @@ export class AddressBook {
   get isChoosing(): boolean {
     return (
       this.#change?.hasNewAddresses === true ||
+      this.#newcomers.size > 0 ||
       [...this.#unsettled.values()].some(({ tester }) => tester === null)
     );
   }
@@ -166,6 +182,7 @@ export class AddressBook {
     this.#noteIdle();
     await promise;
     this.#timers.clear(timer);
+    this.#adopt();
     this.#updateProblems();
     if (this.#change !== null) this.#change.hasNewAddresses = false;
   }
@@ -198,12 +215,14 @@ export class AddressBook {
     if (this.#timer !== null) this.#timers.clear(this.#timer);
     this.#lookups.clear();
     this.#reviews.clear();
+    this.#checks.clear();
     this.#onIdle();
   }
 
   #tick(): void {
     const nowMs = this.#timers.now();
     this.#timer = this.#timers.set(() => this.#tick(), TICK_MS);
+    this.#adopt();
     this.#updateProblems();
     const change = this.#change;
     if (change !== null && (!this.#lookups.hasBacklog || nowMs - change.sinceMs >= MAX_DELAY_MS)) {
@@ -216,6 +235,8 @@ export class AddressBook {
       .filter(([known, { reviewedMs }]) => nowMs - reviewedMs >= RETRY_MS && !this.#reviews.has(known))
       .sort(([, a], [, b]) => a.reviewedMs - b.reviewedMs);
     for (const [known] of due.slice(0, MAX_PER_TICK)) this.#reviews.add(known);
+    if (this.#options.guard === undefined || this.#ticks++ % TICKS_PER_CHECK !== 0) return;
+    for (const known of this.#names.values()) if (!this.#checks.has(known)) this.#checks.add(known);
   }
 
   #startLookups(): void {
@@ -233,7 +254,7 @@ export class AddressBook {
 
   async #lookUp(known: KnownName): Promise<void> {
     if (!this.#isFollowed(known)) return;
-    const { answers } = known;
+    const [{ answers, claimed }, { guard }] = [known, this.#options];
     const next = () => lookUp(known.name, known, this.#options.system);
     let isNews = false;
     try {
@@ -241,15 +262,41 @@ export class AddressBook {
       const found = [first];
       isNews = answers.latest.length > 0 && !first.failure && !areSame(first.addresses, answers.latest);
       while (isNews && !answers.alternates && found.length <= REPEATS) found.push(await next());
+      const isNew = found.some(({ addresses }) => addresses.some((one) => !known.addresses.includes(one)));
+      if (guard !== undefined)
+        known.wildcard = await this.#wildcards.beside(known.name, first.isAbsolute, isNew);
       const before = stateOf(known);
       for (const answer of found) known.receive(answer, this.#timers.now());
+      if (guard === undefined && known.inUse.length === 0)
+        known.inUse = firstOfEachFamily(answers.latest.toSorted());
       this.#noteChanges(known, before);
     } catch (error) {
-      known.error = messageOf(error);
+      known.error = error instanceof Error ? error : new Error(messageOf(error));
     }
     if (!this.#isFollowed(known)) return;
+    if (!areSame(claimed, known.claimed)) guard?.noteAnswer();
     this.#failing[known.error === null ? 'delete' : 'add'](known);
-    this.#reviewIfUnsettled(known, isNews);
+    if (known.inUse.length === 0 && answers.latest.length > 0) this.#newcomers.add(known);
+    else this.#reviewIfUnsettled(known, isNews);
+  }
+
+  #adopt(): void {
+    const newcomers = [...this.#newcomers].filter((known) => this.#isFollowed(known));
+    this.#newcomers.clear();
+    for (const known of newcomers) {
+      const before = stateOf(known);
+      if (known.inUse.length === 0) this.#options.guard?.adopt(known);
+      this.#noteChanges(known, before);
+    }
+    for (const known of newcomers) this.#reviewIfUnsettled(known, false);
+  }
+
+  async #check(known: KnownName): Promise<void> {
+    const [{ guard }, tester] = [this.#options, this.#options.testerOf(bareName(known.name))];
+    if (tester === null || !guard?.isDue(known, tester) || !this.#isFollowed(known)) return;
+    const before = stateOf(known);
+    await guard.check(known, tester);
+    this.#noteChanges(known, before);
   }
 
   #reviewIfUnsettled(known: KnownName, isNews: boolean): void {
@@ -267,10 +314,11 @@ export class AddressBook {
 
   async #review(known: KnownName): Promise<void> {
     const [name, state] = [bareName(known.name), this.#unsettled.get(known)];
-    const tester = state === undefined ? null : this.#options.testerOf(name);
+    // The first plan would take a cache down whose address still waits for a trial.
+    const tester = this.#options.testerOf(name) ?? (known.isRefused ? 'here' : null);
     if (state === undefined || tester === null || this.#isStopped) return;
     const before = stateOf(known);
-    await known.review(tester, (address) => this.#options.tryAddress(name, address));
+    await known.review(tester, (address) => this.#options.tryAddress(known, address));
     if (!this.#isFollowed(known)) return;
     state.tester = tester;
     state.reviewedMs = this.#timers.now();
@@ -283,11 +331,10 @@ export class AddressBook {
   }
 
   #noteChanges(known: KnownName, before: ReturnType<typeof stateOf>): void {
-    const { addresses, inUse, isAbsolute } = known;
+    const [{ addresses, inUse }, now] = [known, stateOf(known)];
     if (!this.#isFollowed(known)) return;
-    const hasNewAddresses =
-      addresses.join() !== before.addresses.join() || inUse.length !== before.inUse.length;
-    if (hasNewAddresses || isAbsolute !== before.isAbsolute) this.#noteChange(hasNewAddresses);
+    if (now.planned !== before.planned || now.saved !== before.saved)
+      this.#noteChange(now.planned !== before.planned);
     const isAmbiguous =
       this.#options.owners === 'caches' && inUse.length > 0 && addresses.length > inUse.length;
     this.#ambiguous[isAmbiguous ? 'add' : 'delete'](known);
@@ -301,7 +348,9 @@ export class AddressBook {
   }
 
   #noteIdle(): void {
-    if (this.#lookups.isIdle && this.#reviews.isIdle) this.#onIdle();
+    if (!this.#lookups.isIdle) return;
+    this.#adopt();
+    if (this.#reviews.isIdle) this.#onIdle();
   }
 
   #isFollowed(known: KnownName): boolean {
@@ -333,4 +382,8 @@ function take<Item>(items: Iterable<Item>, count: number): readonly Item[] {
   return first;
 }
 
-const stateOf = ({ addresses, inUse, isAbsolute }: KnownName) => ({ addresses, inUse, isAbsolute });
+const stateOf = ({ inUse, polled, saved }: KnownName) => ({
+  inUse,
+  planned: `${polled} ${inUse.length}`,
+  saved: JSON.stringify(saved),
+});

@@ -13,6 +13,9 @@ export const firstOfEachFamily = (addresses: readonly string[]): readonly string
 export const areSame = (some: readonly string[], others: readonly string[]): boolean =>
   some.length === others.length && some.every((address) => others.includes(address));
 
+/** The result of trying an address. A `refusal` says why it belongs to another machine, and completes "because …". */
+export type Trial = 'works' | 'fails' | { readonly refusal: string };
+
 /** The addresses at which another monitor polls a name. */
 export interface Sighting {
   readonly monitor: string;

@@ -1,5 +1,5 @@
 /** Decides which addresses of a name are used. See docs/concepts/host-names.md. */
-import { areSame, IP_FAMILIES, type IpFamily, ofFamily, type Sighting } from './addresses.ts';
+import { areSame, IP_FAMILIES, type IpFamily, ofFamily, type Sighting, type Trial } from './addresses.ts';
 import type { RecentAnswers } from './recent-answers.ts';
 
 /** No more addresses of one IP family are tried from DNS, and from other monitors. */
@@ -17,20 +17,20 @@ export interface Situation {
 
 /**
  * Returns the addresses to use. In each IP family, the first that works wins: that of DNS, the one in use, or another
- * monitor's. So an address that works is given up only for one that works.
+ * monitor's. So an address that works is given up only for one that works. A refused one is never chosen.
  */
 export async function chooseAddresses(
   situation: Situation,
-  works: (address: string) => Promise<boolean>,
+  trialOf: (address: string) => Promise<Trial>,
 ): Promise<readonly string[]> {
-  const chosen = await Promise.all(IP_FAMILIES.map((family) => chooseInFamily(situation, family, works)));
+  const chosen = await Promise.all(IP_FAMILIES.map((family) => chooseInFamily(situation, family, trialOf)));
   return chosen.filter((address) => address !== undefined);
 }
 
 async function chooseInFamily(
   { inUse, answers, sightings, trust }: Situation,
   family: IpFamily,
-  works: (address: string) => Promise<boolean>,
+  trialOf: (address: string) => Promise<Trial>,
 ): Promise<string | undefined> {
   const [current] = ofFamily(inUse, family);
   const isConfirmed = ofFamily(inUse, family === 4 ? 6 : 4).some((one) => answers.latest.includes(one));
@@ -40,17 +40,17 @@ async function chooseInFamily(
   const inDns = ofFamily(answers.all, family).toSorted();
   const isPreferred = current === inDns[0] && answers.latest.some((one) => one === current);
   const offered = isPreferred ? [] : inDns.slice(0, MAX_TRIED);
-  const results = await Promise.all(offered.map(works));
-  if (results.includes(true)) return offered[results.indexOf(true)];
+  const results = await Promise.all(offered.map(trialOf));
+  if (results.includes('works')) return offered[results.indexOf('works')];
 
   const seen = sightings.flatMap(({ addresses }) => ofFamily(addresses, family));
   const others = [...new Set(seen)].filter((one) => one !== current).sort();
   const isTrusted = trust === 'always' || (trust === 'confirmed' && isConfirmed);
-  const fallback = isTrusted ? (inDns[0] ?? current) : current;
+  const fallback = isTrusted ? (offered[results.indexOf('fails')] ?? current) : current;
   // A wrong zone must not double the polls of healthy caches.
   if (others.length === 0 && fallback === current) return current;
   for (const address of [current, ...others.slice(0, MAX_TRIED)])
-    if (address !== undefined && (await works(address))) return address;
+    if (address !== undefined && (await trialOf(address)) === 'works') return address;
   return fallback;
 }
 

@@ -6,7 +6,7 @@ describe('a name', () => {
   it("does not take an address from another monitor's search domain once it has resolved as written", async () => {
     const known = new KnownName({ name: 'e.test', addresses: ['192.0.2.1'], isAbsolute: true });
     known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], isAbsolute: false, working: null }];
-    await known.review('here', async (address) => address === '192.0.2.2');
+    await known.review('here', async (address) => (address === '192.0.2.2' ? 'works' : 'fails'));
     assert.deepEqual(known.inUse, ['192.0.2.1']);
   });
 
@@ -14,7 +14,7 @@ describe('a name', () => {
     const known = new KnownName({ name: 'e.test', addresses: ['192.0.2.1'], isAbsolute: true });
     known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], isAbsolute: true, working: null }];
     assert.deepEqual(known.monitorsElsewhere, []);
-    await known.review('here', async () => true);
+    await known.review('here', async () => 'works');
     assert.deepEqual(known.monitorsElsewhere, ['tm-2']);
   });
 

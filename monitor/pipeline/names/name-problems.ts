@@ -19,7 +19,7 @@ const listOf = (addresses: readonly string[] = []): string => addresses.join(' a
 
 const failing = (effect: string): Wording => ({
   begins: (names, { error }) =>
-    `cannot look up ${names}: ${error}; ${effect}; check each name and the name servers`,
+    `cannot look up ${names}: ${error?.message}; ${effect}; check each name and the name servers`,
   ends: (names) => `can look up ${names} again`,
 });
 
@@ -27,8 +27,15 @@ const WORDING: Readonly<Record<ProblemKind, Wording>> = {
   unresolved: failing('their polls fail'),
   failing: failing('the last addresses stay in use'),
   differing: {
-    begins: (names, { name, inUse, answers }) =>
-      `DNS has other addresses for ${names}: ${name} stays at ${listOf(inUse)}, and DNS has ${listOf(answers.latest)}; a new address applies once it answers, and a missing IP family ends after ${FAMILY_END_MS / 60_000} minutes; check the zone and the new addresses`,
+    begins: (names, { name, inUse, answers, refusals }) => {
+      const refused = answers.latest.find((one) => refusals.has(one));
+      const advice =
+        refused === undefined
+          ? `a new address applies once it answers, and a missing IP family ends after ${FAMILY_END_MS / 60_000} minutes; check the zone and the new addresses`
+          : `${refused} is not used, because ${refusals.get(refused)}; check the name and the zone, or give the cache its ip in the CDN file if that address is right`;
+      const kept = inUse.length > 0 ? `stays at ${listOf(inUse)}` : 'has no address in use';
+      return `DNS has other addresses for ${names}: ${name} ${kept}, and DNS has ${listOf(answers.latest)}; ${advice}`;
+    },
     ends: (names) => `the addresses in use match DNS again for ${names}`,
   },
   disputed: {
@@ -40,7 +47,7 @@ const WORDING: Readonly<Record<ProblemKind, Wording>> = {
   },
   ambiguous: {
     begins: (names) =>
-      `DNS has several addresses of one IP family for ${names}, together or in turn; only one is polled, and its verdict applies to all; list each machine as a cache of its own`,
+      `DNS has several addresses of one IP family for ${names}, together or in turn; one gives the verdict, and the others share it while they answer; list each machine as a cache of its own`,
   },
 };
 

@@ -10,10 +10,11 @@ import { ManualTimers } from '../../../common/testing/manual-time.ts';
 import { FollowedNames } from '../followed-names.ts';
 import type { Tester } from '../names/known-name.ts';
 import type { NameSystem } from '../names/look-up.ts';
+import { UNUSED_LABEL } from '../names/wildcards.ts';
 
 export const STEP_MS = 250;
 
-/** `SERVFAIL 4` and `SERVFAIL 6` fail one IP family, and `silent` never answers. */
+/** `SERVFAIL 4` and `SERVFAIL 6` fail one IP family, and `silent` never answers. `*.test` and `*.corp` are wildcards. */
 export type Zone = Record<string, readonly string[] | (() => readonly string[])>;
 
 /** Returns a resolver that behaves like glibc's, with the search domain `corp`. */
@@ -23,8 +24,8 @@ export function resolverOf(
   hosts: Record<string, string[]> = {},
 ): NameSystem {
   async function query(name: string, family: number): Promise<readonly string[]> {
-    queries.push(name);
-    const found = zone[name] ?? (name.endsWith('.corp') ? zone['*.corp'] : undefined) ?? [];
+    if (!name.startsWith(UNUSED_LABEL)) queries.push(name);
+    const found = zone[name] ?? zone[name.replace(/.*\./, '*.')] ?? [];
     const records = typeof found === 'function' ? found() : found;
     if (records.includes('silent')) await new Promise(() => {});
     const fails = (one: number): boolean => records.includes(`SERVFAIL ${one}`);
@@ -59,11 +60,16 @@ export interface NamedMonitorOptions {
   readonly zone: Zone;
   /** The addresses that answer this monitor. */
   readonly alive: ReadonlySet<string>;
+  /** The answers to the service URL that are not 204, keyed by address. */
+  readonly answers?: Record<string, string>;
   readonly testerOf?: (cache: CacheName) => Tester | null;
   readonly hosts?: Record<string, string[]>;
   readonly backupFile?: string;
   readonly timers?: ManualTimers;
 }
+
+const addressIn = (cache: CacheName, { caches }: MonitoringConfig): string =>
+  caches.get(cache)?.interfaces[0]?.addresses[0]?.address ?? '';
 
 /** The names of one monitor. */
 export class NamedMonitor {
@@ -74,13 +80,14 @@ export class NamedMonitor {
   /** The addresses that have had a trial poll. */
   readonly trials: string[] = [];
   changes = 0;
-  readonly #config: MonitoringConfig;
+  #config: MonitoringConfig;
 
   constructor(config: MonitoringConfig, options: NamedMonitorOptions) {
     const {
       zone,
       alive,
       hosts,
+      answers = {},
       testerOf = () => 'here',
       backupFile = '',
       timers = new ManualTimers(),
@@ -92,15 +99,19 @@ export class NamedMonitor {
       system: resolverOf(zone, this.queries, hosts),
       log: { warning: (line) => this.lines.push(line), info: (line) => this.lines.push(line) },
       onChange: () => this.changes++,
-      poll: async (cache, { caches }) => {
-        const address = caches.get(cache)?.interfaces[0]?.addresses[0]?.address ?? '';
-        this.trials.push(address);
-        return new Map([['ipv4', alive.has(address) ? null : 'connection refused']]);
+      requests: {
+        passes: async (cache, config) => {
+          this.trials.push(addressIn(cache, config));
+          return alive.has(addressIn(cache, config));
+        },
+        ask: async (cache, config) =>
+          alive.has(addressIn(cache, config)) ? (answers[addressIn(cache, config)] ?? '204') : null,
       },
     });
   }
 
   follow(config = this.#config): Promise<void> {
+    this.#config = config;
     return this.names.followCaches(config);
   }
 
