@@ -119,7 +119,7 @@ describe('caches as they are deployed', { skip }, () => {
   }
 
   const cdnFile = (): string => `name: my-cdn
-parameters: { health.polling.interval: 500ms, peers.polling.interval: 500ms }
+parameters: { health.polling.interval: 500ms, peers.polling.interval: 500ms, health.min.available.percent: 0 }
 profiles:
   default:
     health.polling.format: prometheus
