@@ -8,6 +8,7 @@ import type { RemotePollResult } from '../api/monitor-routes.ts';
 import { LocalPolls, type PollResults } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { PollEvaluation } from '../health/verdict.ts';
+import type { ParseOutcome } from '../parse/sample.ts';
 import { responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
 import {
   type PollSettings,
@@ -15,6 +16,7 @@ import {
   SinglePolls,
   type SinglePollsOptions,
 } from '../pipeline/single-polls.ts';
+import { StepChecks } from '../pipeline/step-checks.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import type { FetchOutcome } from '../poll/fetch-outcome.ts';
 import type { PathTime } from '../poll/path-time.ts';
@@ -108,6 +110,7 @@ export class ExtraPolls {
   /** The caches that may have a second opinion in `#polled`. */
   #withOpinions = new Set<CacheName>();
   readonly #singlePolls: SinglePolls;
+  readonly #stepChecks = new StepChecks();
   readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
   #running = 0;
   #config: ExtraPollsConfig | null = null;
@@ -236,21 +239,25 @@ export class ExtraPolls {
     const { connection, monitored, polls } = entry;
     this.#running++;
     entry.isRunning = true;
+    const intervalMs = monotonicNow() - entry.polledMs;
     entry.polledMs = monotonicNow();
     const { promise, resolve } = Promise.withResolvers<Finished | null>();
     entry.finished = promise;
     entry.abandon = () => resolve(null);
-    connection.poll((parsed, result) => {
+    const send = (): void => connection.poll(end, withinMs);
+    const end = (parsed: ParseOutcome, result: PollResult): void => {
       // The cache was forgotten while its answer was queued.
       if (!entry.isRunning) return;
-      this.#running--;
-      entry.isRunning = false;
       if (parsed.kind === 'error') connection.reconnect();
       this.#options.gzip?.record(result, parsed.kind === 'sample');
-      const poll = toParsedPoll(result, 'health', parsed);
+      const poll = this.#stepChecks.review(entry, toParsedPoll(result, 'health', parsed), intervalMs, send);
+      if (poll === null) return;
+      this.#running--;
+      entry.isRunning = false;
       const evaluation = polls.record(monitored, poll);
       resolve(isOwnFault(result.outcome) ? null : { evaluation, result, endMs: poll.monotonicMs });
-    }, withinMs);
+    };
+    send();
   }
 
   #forget(key: string): void {

@@ -207,6 +207,7 @@ export class LocalPolls implements PollResults {
       missedPolls: before.failures,
       dateMs,
       isExtra: followsClose,
+      steps: poll.steps,
     };
     const averaging = poller === 'stat' ? STAT_AVERAGING : healthAveraging(cache.historyPolls);
     let vitals = computeVitals(sample, timing, cache.monitoredInterfaces, before.vitals, averaging);

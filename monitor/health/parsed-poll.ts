@@ -2,6 +2,7 @@ import type { CacheName } from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import type { PollError } from './cause.ts';
+import type { Steps } from './reading.ts';
 
 /** Health polls are small and frequent; stat polls fetch all statistics. Each poller has its own rates. */
 export type PollerName = 'health' | 'stat';
@@ -22,6 +23,8 @@ export interface ParsedPoll {
   readonly durationMs: number;
   /** True if the cache has closed a connection, and was polled early for that. */
   readonly followsClose?: boolean | undefined;
+  /** Set if the cache's interface counters move in steps, or may do so. */
+  readonly steps?: Steps | undefined;
   /** The `Date` header in ms since the epoch, if the response has one. */
   readonly dateMs?: number | undefined;
   readonly outcome: Extract<ParseOutcome, { kind: 'sample' }> | ({ readonly kind: 'error' } & PollError);

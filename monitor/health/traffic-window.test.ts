@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Reading, TrafficWindow } from './traffic-window.ts';
+import type { Reading } from './reading.ts';
+import { TrafficWindow } from './traffic-window.ts';
 
 const AVERAGING = { polls: 1, error: 1 / 24 };
 const BYTES_PER_MS = 1000;

@@ -1,37 +1,17 @@
 import {
-  type CacheClock,
   DipCheck,
   FASTEST_LINK_BYTES_PER_SECOND,
   isAhead,
   LeapCheck,
   linkCeiling,
 } from './impossible-steps.ts';
+import { anyCounter, elapsed, MAX_STEP_MS, type Reading, type ReadingTime } from './reading.ts';
+import { type Span, SteppedRates } from './stepped-rates.ts';
 
 /** Rates are averaged over `polls` polls, or longer until the timing error is at most the fraction `error`. */
 export interface Averaging {
   readonly polls: number;
   readonly error: number;
-}
-
-/** The interface counters of one response. Local times are on the monotonic clock. */
-export interface Reading {
-  /** Bytes sent per interface, in a fixed order. 0n means that the cache has not read the counter yet. */
-  readonly bytesOut: readonly bigint[];
-  /** The speed of each interface. If it is absent or not positive, it is unknown. */
-  readonly speedsKbps?: readonly number[];
-  /** The `Date` header in ms since the epoch, if the response has one. */
-  readonly dateMs?: number | undefined;
-  readonly requestedMs: number;
-  readonly arrivedMs: number;
-  /** The cache's own timestamp for the counters, or null if there is none. */
-  readonly stampMs: number | null;
-  /** True if the cache read the counters for this request. Otherwise only `stampMs` gives their age. */
-  readonly isLive: boolean;
-  /** True if some counters may still be those of the refresh before `stampMs`. */
-  readonly isRefreshing?: boolean | undefined;
-  readonly missedPolls: number;
-  /** True if it may come just after the last one. It then prolongs the window, so that a burst is no overload. */
-  readonly isExtra?: boolean | undefined;
 }
 
 /** Every cache refreshes its counters at least this often. If they stay the same for longer, it is idle. */
@@ -41,8 +21,6 @@ const MAX_ERROR_MS = MAX_COUNTER_AGE_MS / 2;
 /** A gap that exceeds both limits resets the rates, because the earlier traffic is out of date. */
 const OUTAGE_MS = 60_000;
 const OUTAGE_POLLS = 3;
-/** If the cache's clock drifts from ours by more than this between two readings, it was adjusted. */
-const MAX_CLOCK_DRIFT_MS = 20_000;
 /** One wrong time looks like two jumps of the clock. A clock that jumps more often is not checked. */
 const MAX_JUMPS_IN_A_ROW = 2;
 /** The `Date` header has whole seconds. */
@@ -57,15 +35,6 @@ const TIME = 0;
 const ERROR = 1;
 const POLL = 2;
 const BYTES = 3;
-
-/** The estimated time at which the cache read its counters, give or take `errorMs`. */
-interface ReadingTime {
-  readonly timeMs: number;
-  readonly errorMs: number;
-  readonly stampMs: number | null;
-  /** From the timestamp, or else from the `Date` header. Null if there is neither. */
-  readonly clock: CacheClock | null;
-}
 
 /**
  * A sliding window over the bytes that a cache has sent. As in the Go monitor, rates are averaged over the
@@ -99,6 +68,9 @@ export class TrafficWindow {
   #isUndated = false;
   /** The last skipped step, and the total rate before it. */
   #skipped: { readonly poll: number; readonly bytesPerMs: number } | null = null;
+  /** Null unless the counters are known to move in steps. */
+  #stepped: SteppedRates | null = null;
+  #mayStep = false;
   /** True if the latest reading came after a leap of the counters or a jump of the clock. */
   isInterrupted = false;
   /** The most bytes per second that the interfaces can plausibly send together. */
@@ -123,6 +95,9 @@ export class TrafficWindow {
     this.#polls += (isExtra ? 0 : 1) + missedPolls;
     this.#averaging = averaging;
     this.isInterrupted = false;
+    this.#mayStep = reading.steps === 'possible';
+    if (reading.steps !== 'known') this.#stepped = null;
+    else this.#stepped ??= new SteppedRates(this.interfaces.map((_, index) => this.kbps(index) / 8));
     const hasCounters = anyCounter(bytesOut, before, (now) => now !== 0n);
     // A restart may come just before a refresh, and its zeros may last as long again.
     const idleAfterMs = hasCounters || !this.hasSent ? MAX_COUNTER_AGE_MS : 2 * MAX_COUNTER_AGE_MS;
@@ -150,7 +125,7 @@ export class TrafficWindow {
     if (hasChanged)
       this.isInterrupted =
         this.#trackClockJump(last, time) ||
-        this.#trackLeap(sent, reading, elapsedMs + last.errorMs + time.errorMs);
+        this.#trackLeap(sent, reading, elapsedMs + this.#errorMs(last.errorMs + time.errorMs));
     const isPossible = !this.isInterrupted && (!hasChanged || sent.some((bytes) => bytes > 0));
     if (isBetterStart || this.#isAfterOutage(elapsedMs)) this.#restart();
     else if (elapsedMs > 0 && isPossible && !this.#isUndated) this.#append(elapsedMs, sent);
@@ -180,10 +155,12 @@ export class TrafficWindow {
     next.#changesUntilLive = this.#changesUntilLive;
     next.#dips = this.#dips.rearranged(indexes);
     next.#leaps = this.#leaps;
+    next.#stepped = this.#stepped && new SteppedRates(indexes.map((index) => this.kbps(index) / 8));
     return next;
   }
 
   kbps(interfaceIndex: number): number {
+    if (this.#stepped !== null) return Math.trunc((this.#stepped.bytesPerMs[interfaceIndex] ?? 0) * 8);
     return kbps(this.#growth(BYTES + interfaceIndex), this.#spanMs);
   }
 
@@ -199,11 +176,12 @@ export class TrafficWindow {
   }
 
   get totalKbps(): number {
-    return kbps(this.#totalSent, this.#spanMs);
+    return this.#stepped ? Math.trunc(this.#stepped.total * 8) : kbps(this.#totalSent, this.#spanMs);
   }
 
   /** The total rate, not rounded. */
   get bytesPerSecond(): number {
+    if (this.#stepped !== null) return this.#stepped.total * 1000;
     return this.#spanMs === 0 ? 0 : (this.#totalSent * 1000) / this.#spanMs;
   }
 
@@ -217,25 +195,39 @@ export class TrafficWindow {
     return this.#hasChanged;
   }
 
+  get hasSteps(): boolean {
+    return this.#stepped !== null;
+  }
+
   /** True if the rates are precise enough to show an overload, or will be with the next reading. */
   get isSettled(): boolean {
     if (this.interfaces.length === 0) return true;
-    const errorMs = this.#at(0, ERROR);
+    const errorMs = this.#errorMs(this.#at(0, ERROR) * 2) / 2;
     if (this.#count === 1) return errorMs < MAX_ERROR_MS && !this.#hasChanged;
     return this.#growth(TIME) * this.#averaging.error >= errorMs;
   }
 
   /** The true rates may be this many times higher. It is infinite without a rate, and 1 once they have settled. */
   get uncertainty(): number {
-    const shortestMs = this.#growth(TIME) - this.#at(0, ERROR) - this.#at(this.#count - 1, ERROR);
-    return this.#count > 1 && this.isSettled ? 1 : shortestMs > 0 ? this.#spanMs / shortestMs : Infinity;
+    if (this.#count > 1 && this.isSettled && !this.#mayStep) return 1;
+    if (this.#stepped !== null) return this.#stepped.uncertainty;
+    const shortestMs = this.#growth(TIME) - this.#errorSince(0) - (this.#mayStep ? MAX_STEP_MS : 0);
+    return shortestMs > 0 ? this.#spanMs / shortestMs : Infinity;
+  }
+
+  /** Returns the timing error of a span, from that of its two readings. */
+  #errorMs(readingsMs: number): number {
+    return this.#stepped === null ? readingsMs : Math.max(readingsMs, MAX_STEP_MS);
+  }
+
+  #errorSince(row: number): number {
+    return this.#errorMs(this.#at(row, ERROR) + this.#at(this.#count - 1, ERROR));
   }
 
   /** The length of the window, plus any timing error above the allowed one. 0 means no rate yet. */
   get #spanMs(): number {
     const elapsedMs = this.#growth(TIME);
-    const errorMs = this.#at(0, ERROR) + this.#at(this.#count - 1, ERROR);
-    const longestMs = elapsedMs + Math.max(0, errorMs - elapsedMs * this.#averaging.error);
+    const longestMs = elapsedMs + Math.max(0, this.#errorSince(0) - elapsedMs * this.#averaging.error);
     const skipped = this.#skipped;
     if (skipped === null || this.#at(0, POLL) >= skipped.poll) return elapsedMs === 0 ? 0 : longestMs;
     // The error of a skipped step alone must not lower the rate, or a full cache would come back.
@@ -248,9 +240,9 @@ export class TrafficWindow {
     return sent;
   }
 
-  /** Returns the difference between the newest and the oldest row. */
-  #growth(column: number): number {
-    return this.#at(this.#count - 1, column) - this.#at(0, column);
+  /** Returns the difference between the newest row and an older one. */
+  #growth(column: number, row = 0): number {
+    return this.#at(this.#count - 1, column) - this.#at(row, column);
   }
 
   #at(row: number, column: number): number {
@@ -266,6 +258,7 @@ export class TrafficWindow {
     this.#rows = [0, this.#time.errorMs, this.#polls, ...this.interfaces.map(() => 0)];
     this.#first = 0;
     this.#count = 1;
+    this.#stepped &&= new SteppedRates(this.interfaces.map(() => 0));
   }
 
   /** The same counters came twice, so the cache does not read them for each request. */
@@ -356,6 +349,16 @@ export class TrafficWindow {
       this.#first = (this.#first + 1) % RING_SIZE;
       this.#count--;
     }
+    this.#stepped?.fit(this.#spans(), this.isSettled);
+  }
+
+  /** Yields the spans that end now, from the whole window down to `Averaging.polls` polls. */
+  *#spans(): Iterable<Span> {
+    for (let row = 0; row < this.#count - 1; row++) {
+      if (row > 0 && this.#growth(POLL, row) < this.#averaging.polls) return;
+      const sent = this.interfaces.map((_, index) => this.#growth(BYTES + index, row));
+      yield { sent, elapsedMs: this.#growth(TIME, row), errorMs: this.#errorSince(row) };
+    }
   }
 
   /** Skips the time up to this reading. The next step starts here, so its error is added to every row. */
@@ -368,29 +371,9 @@ export class TrafficWindow {
 
   get #canDropOldest(): boolean {
     if (this.#count > MAX_ROWS + 2) return true;
-    const newest = this.#count - 1;
     const { polls, error } = this.#averaging;
-    return (
-      this.#polls - this.#at(1, POLL) >= polls &&
-      (this.#at(newest, TIME) - this.#at(1, TIME)) * error >= this.#at(1, ERROR) + this.#at(newest, ERROR)
-    );
+    return this.#polls - this.#at(1, POLL) >= polls && this.#growth(TIME, 1) * error >= this.#errorSince(1);
   }
-}
-
-type CounterTest = (now: bigint, before: bigint) => boolean;
-
-function anyCounter(now: readonly bigint[], before: readonly bigint[], test: CounterTest): boolean {
-  for (let at = 0; at < now.length; at++) if (test(now[at] ?? 0n, before[at] ?? 0n)) return true;
-  return false;
-}
-
-/** Returns the ms between two readings, by the cache's clock if that is plausible. */
-function elapsed(before: ReadingTime, now: ReadingTime, durationMs: number): number {
-  const localMs = now.timeMs - before.timeMs;
-  if (before.stampMs === null || now.stampMs === null) return localMs;
-  const cacheMs = now.stampMs - before.stampMs;
-  const isLongEnough = cacheMs > Math.max(0, localMs - durationMs) / 2;
-  return isLongEnough && Math.abs(cacheMs - localMs) <= MAX_CLOCK_DRIFT_MS ? cacheMs : localMs;
 }
 
 /** Rounds down like the Go monitor: first to whole kilobits, then to whole kbps. */

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import type { Sample } from '../parse/sample.ts';
+import type { Reading } from './reading.ts';
 import { SECOND, sampleOf } from './testing/builders.ts';
-import { type Averaging, type Reading, TrafficWindow } from './traffic-window.ts';
+import { type Averaging, TrafficWindow } from './traffic-window.ts';
 import { computeVitals, interfaceVitals, type Vitals } from './vitals.ts';
 
 const eth0 = [{ name: 'eth0' }];

@@ -3,7 +3,8 @@
 import { andMore, truncated } from '../../common/message-text.ts';
 import type { InterfaceCounters, Sample } from '../parse/sample.ts';
 import { REMEMBERED_POLLS } from './last-values.ts';
-import { type Averaging, type Reading, TrafficWindow } from './traffic-window.ts';
+import type { Reading, Steps } from './reading.ts';
+import { type Averaging, TrafficWindow } from './traffic-window.ts';
 
 /** The values that thresholds apply to. Bandwidths are summed over the monitored interfaces. */
 export interface Load {
@@ -47,8 +48,9 @@ export interface PollTiming {
   readonly durationMs: number;
   /** Failed polls since the last successful one. */
   readonly missedPolls: number;
-  /** As in `Reading`. */
+  /** These two are as in `Reading`. */
   readonly isExtra?: boolean | undefined;
+  readonly steps?: Steps | undefined;
   /** The `Date` header in ms since the epoch, if the response has one. */
   readonly dateMs?: number | undefined;
 }
@@ -159,8 +161,12 @@ export const monitoredCapacityKbps = (vitals: Vitals | null): number =>
     ? 0
     : vitals.interfaces.reduce((sum, { maxKbps }) => sum + Math.max(0, maxKbps), 0);
 
+/** Returns the timestamp of the counters. `system_stats` may add its own to counters that were read later (D150). */
+export const stampOf = ({ isLive, timestampMs }: Sample): number | null =>
+  isLive === true || timestampMs === null || timestampMs <= 0 ? null : timestampMs;
+
 function readingOf(sample: Sample, timing: PollTiming, monitored: Interfaces): Reading {
-  const { interfaces, isLive, refreshMs = 0, timestampMs } = sample;
+  const { interfaces, refreshMs = 0 } = sample;
   return {
     bytesOut: monitored.map(({ name }, index) =>
       isDuplicate(monitored, index) ? 0n : (interfaces.get(name)?.bytesOut ?? 0n),
@@ -172,12 +178,12 @@ function readingOf(sample: Sample, timing: PollTiming, monitored: Interfaces): R
     dateMs: timing.dateMs,
     requestedMs: timing.monotonicMs - timing.durationMs,
     arrivedMs: timing.monotonicMs,
-    // The `system_stats` plugin may add its own timestamp to counters that were read later (D150).
-    stampMs: isLive === true || timestampMs === null || timestampMs <= 0 ? null : timestampMs,
+    stampMs: stampOf(sample),
     isLive: refreshMs === 0,
     isRefreshing: sample.isRefreshing,
     missedPolls: timing.missedPolls,
     isExtra: timing.isExtra,
+    steps: timing.steps,
   };
 }
 

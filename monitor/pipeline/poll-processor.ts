@@ -26,6 +26,7 @@ import { FirstFailures } from './first-failures.ts';
 import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
 import type { PollReview } from './poll-review.ts';
 import { StatRecorder } from './stat-recorder.ts';
+import { StepChecks } from './step-checks.ts';
 import { ThresholdWarnings } from './threshold-warnings.ts';
 
 export interface PollProcessorOptions {
@@ -76,6 +77,7 @@ export class PollProcessor {
   readonly #thresholds: ThresholdWarnings;
   readonly #firstFailures: FirstFailures;
   readonly #crashes: Crashes;
+  readonly #stepChecks = new StepChecks();
   readonly #pollers: Readonly<Record<PollerName, CachePoller>>;
   #intervalsMs: Readonly<Record<PollerName, number>> = { health: 0, stat: 0 };
   #size = 0;
@@ -245,8 +247,11 @@ export class PollProcessor {
         return;
       poll = { ...poll, isUnsent: true };
     }
-    if (state !== undefined && (poller === 'stat' || this.#crashes.polled(state, result)))
-      this.#record(state, poll, result);
+    if (state === undefined || (poller === 'health' && !this.#crashes.polled(state, result))) return;
+    const checked = this.#stepChecks.review(state, poll, this.#intervalsMs.health, () =>
+      this.pollSoon(cache, poll.family),
+    );
+    if (checked !== null) this.#record(state, checked, result);
   }
 
   /** Updates the verdict of a cache with a poll. */

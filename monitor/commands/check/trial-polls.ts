@@ -3,12 +3,12 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { CacheStates } from '../../health/cache-states.ts';
-import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ParsedPoll, PollerName } from '../../health/parsed-poll.ts';
-import { isBandwidthStat } from '../../health/thresholds.ts';
+import { hasBandwidthLimit } from '../../health/rough-rates.ts';
 import { ShapeMemory } from '../../parse/shape-memory.ts';
 import type { CachePlan } from '../../pipeline/cache-plan.ts';
 import { parsePoll } from '../../pipeline/parse-poll.ts';
+import { StepChecks } from '../../pipeline/step-checks.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import { CachePoller } from '../../poll/cache-poller.ts';
 import { GzipGuard } from '../../poll/gzip-guard.ts';
@@ -50,15 +50,18 @@ export async function pollUntilJudged(options: TrialOptions): Promise<CacheState
   states.apply({ ...health, monitoredCaches }, Date.now());
   const shapes = new ShapeMemory();
   const gzip = new GzipGuard();
+  const stepChecks = new StepChecks();
 
   async function pollAll(name: PollerName, all: readonly PollTarget[], isEnough: IsEnough): Promise<void> {
     if (all.length === 0) return;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const pending = new Map<CacheName, number>(all.map(({ cache }) => [cache, 0]));
+    const configuredMs = name === 'stat' ? parameters.statIntervalMs : parameters.healthIntervalMs;
+    const intervalMs = trialIntervalMs(name, configuredMs, all.length);
     const poller = new CachePoller({
       userAgent,
       seed: `check ${name}`,
-      maxEarlyPolls: 0,
+      maxEarlyPolls: 5,
       gzip,
       secureContext,
       onResult: (result) => {
@@ -66,8 +69,12 @@ export async function pollUntilJudged(options: TrialOptions): Promise<CacheState
         const [state, polls] = [states.get(cache), pending.get(cache)];
         if (state === undefined || polls === undefined) return;
         try {
-          const poll = parsePoll(result, name, shapes);
-          gzip.record(result, poll.outcome.kind === 'sample');
+          const parsed = parsePoll(result, name, shapes);
+          gzip.record(result, parsed.outcome.kind === 'sample');
+          const poll = stepChecks.review(state, parsed, intervalMs, () =>
+            poller.pollSoon(cache, parsed.family),
+          );
+          if (poll === null) return;
           states.record(poll);
           onPoll(poll, state);
           pending.set(cache, polls + 1);
@@ -80,11 +87,10 @@ export async function pollUntilJudged(options: TrialOptions): Promise<CacheState
         }
       },
     });
-    const configuredMs = name === 'stat' ? parameters.statIntervalMs : parameters.healthIntervalMs;
     poller.apply(all, {
       accept: settings.httpPollingFormat,
       maxBodyBytes: settings.maxBodyBytes,
-      intervalMs: trialIntervalMs(name, configuredMs, all.length),
+      intervalMs,
       keepAlive: name === 'health' && parameters.healthKeepAlive,
     });
     await promise.finally(() => poller.stop());
@@ -115,7 +121,3 @@ export function lacksRate({ monitored, polls: { health } }: CacheState): boolean
   const hasRate = traffic.bytesPerSecond > 0 || traffic.isIdle(0);
   return interfaces.length > 0 && !(hasRate && traffic.isSettled);
 }
-
-const hasBandwidthLimit = ({ computedThresholds, monitoredInterfaces }: MonitoredCache): boolean =>
-  computedThresholds.some(({ stat }) => isBandwidthStat(stat)) ||
-  monitoredInterfaces.some(({ maxBandwidth }) => maxBandwidth !== null);
