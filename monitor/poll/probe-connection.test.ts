@@ -294,6 +294,14 @@ describe('the expectations of a service URL', () => {
     });
 });
 
+it("even a single poll of an exporter finds that the cache's own port refuses connections", async (t) => {
+  const [{ port }, closed] = [await httpServer(t, sendPayload), await freePort()];
+  const own = { address: '127.0.0.1', ports: [closed], stated: [closed] };
+  const { poll } = connectionOf(t, { kind: 'http', family: 'ipv4', url: `http://127.0.0.1:${port}/`, own });
+  const { text, hasPayload } = failureOf(await poll());
+  assert.deepEqual([text, hasPayload], [`connection refused at the cache's own port ${closed}`, true]);
+});
+
 it('the time of the service URL is measured', async (t) => {
   const cache = await cacheOf(
     t,
