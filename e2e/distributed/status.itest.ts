@@ -49,7 +49,7 @@ it('every monitor explains a cache, also one that another member or group polls'
       return (
         `${measuredBy}`.startsWith('emea-') &&
         polls.length > 0 &&
-        `${margins}` === `loadavg -5,${CONNECTIONS} 100`
+        `${margins}` === `health.errors.max.percent null,loadavg -5,${CONNECTIONS} 100`
       );
     }).catch((cause: unknown) => {
       throw new Error(seen, { cause });

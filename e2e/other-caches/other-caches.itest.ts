@@ -57,7 +57,8 @@ function worldOf(
     // The load is the machine's real one, and a busy machine answers late.
     profile: {
       pollingUrl,
-      parameters,
+      // The minimum would keep the only cache of a CDN.
+      parameters: { ...parameters, 'health.min.available.percent': 0 },
       thresholds: { loadavg: 10_000, [SELECTOR]: 5 },
       connectionTimeoutMs,
     },

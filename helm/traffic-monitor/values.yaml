@@ -21,8 +21,8 @@ trafficOps:
   # -- Secrets that the operator may read for groups created outside the chart. Upgrades keep those of running monitors,
   # except with `helm template` (Argo CD).
   otherSecrets: []
-  # -- Delay for a snapshot that drops ten or more caches and over a quarter of them. One under which over a quarter
-  # cannot be polled, or fail a trial, is not used. 0 disables all these checks.
+  # -- Delay for a snapshot that drops over half of the caches that answer (at least two), or over a quarter of all (at
+  # least ten). One under which over a quarter cannot be polled, or fail a trial, is not used. 0 disables all these checks.
   shrinkHoldSeconds: 300
   # -- Response size limit. Raise memory limits with it.
   maxMebibytes: 128
