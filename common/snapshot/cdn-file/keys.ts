@@ -284,7 +284,7 @@ export const PROFILE_KEYS: Keys = {
       ),
       'health.min.available.percent': protection(
         'health.min.available.percent',
-        'The share of a cachegroup that is kept available.',
+        'Overloaded caches stay if fewer than this share of their cachegroup pass.',
       ),
       'health.fall': protection(
         'health.fall',
@@ -300,7 +300,7 @@ export const PROFILE_KEYS: Keys = {
       ),
       'health.errors.max.percent': protection(
         'health.errors.max.percent',
-        'The share of 5xx that ejects a cache. Default: 0, off.',
+        'The share of 5xx that ejects a cache; 0 is off. Default: 50.',
       ),
     } satisfies Record<CacheParameter, Key>),
     ...Object.fromEntries(
@@ -328,7 +328,7 @@ export const PARAMETER_KEYS: Keys = {
     'peer.polling.keepalive': keepAlive('peer'),
     'health.min.available.percent': protection(
       'health.min.available.percent',
-      'The share of all caches that is kept available.',
+      'Overloaded caches stay if fewer than this share of all pass; 0 is off. Default: 50.',
     ),
   } satisfies Record<MonitorParameter, Key>,
   prefixed: {
