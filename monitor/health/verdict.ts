@@ -17,7 +17,7 @@ import {
   type SecondOpinion,
   type ServerFinding,
 } from './cause.ts';
-import { reachedFrom } from './findings.ts';
+import { findingsOf, reachedFrom } from './findings.ts';
 import { existingNote, statusText, UNMEASURED } from './status-text.ts';
 import { firstViolation, type PollTimes, type Violation } from './thresholds.ts';
 import { interfaceVitals, type Vitals } from './vitals.ts';
@@ -204,7 +204,10 @@ export const sameVerdict = (a: Verdict, b: Verdict): boolean =>
   a.isAvailable === b.isAvailable &&
   a.ipv4Available === b.ipv4Available &&
   a.ipv6Available === b.ipv6Available &&
-  (a.cause === b.cause || statusText(a) === statusText(b));
+  (a.cause === b.cause || (statusText(a) === statusText(b) && overloadedOn(a) === overloadedOn(b)));
+
+/** The status text does not always name these families. */
+const overloadedOn = ({ cause }: Verdict): string | undefined => findingsOf(cause).overloadedOn?.join();
 
 /** Returns true if one family just went down and the cache is only up through an earlier poll of the other. */
 export const hasLostFamily = (before: Verdict | null, now: Verdict | null): boolean =>
