@@ -11,7 +11,10 @@ export const PAYLOAD_GAP_MS = 15_000;
 export function isInPayloadGap(state: CacheState, { poller, family, outcome, endMs }: ParsedPoll): boolean {
   if (poller !== 'health' || outcome.kind !== 'error' || !outcome.isServing) return false;
   const { firstHand, verdict, polls } = state;
+  const [own, other] = [polls.failing[family], polls.failing[family === 'ipv4' ? 'ipv6' : 'ipv4']];
+  // Retries over one family delay the first poll over the other, which must not get a gap of its own.
+  const otherMs = other === null ? endMs : Math.max(other.timeMs, polls.health.vitals?.timeMs ?? 0);
   // A clock that is set back must not prolong the gap.
-  const gapMs = Math.abs(endMs - (polls.failing[family]?.timeMs ?? endMs));
+  const gapMs = Math.abs(endMs - Math.min(own?.timeMs ?? endMs, otherMs));
   return gapMs < PAYLOAD_GAP_MS && hasOwnVerdict(state) && isUpOver(firstHand ?? verdict ?? DOWN, family);
 }
