@@ -2,7 +2,7 @@
 import { findings } from './observations-route.ts';
 import { flag, json, NO_QUORUM, NOT_READY, query, type RouteDescription } from './operation.ts';
 import { FINDINGS_HEADER } from './paths.ts';
-import { about, anything, boolean, dateTime, list, map, named, object, string } from './shapes.ts';
+import { about, anything, boolean, dateTime, list, map, named, object, string, timeMs } from './shapes.ts';
 import { stay } from './shared-schemas.ts';
 
 const cacheState = named(
@@ -28,6 +28,7 @@ const crStates = object(
   { caches: map(cacheState, 'By host name.'), deliveryServices: map(serviceState, 'By XML ID.') },
   {
     stays: list(stay, 'Only with `raw` in legacy mode, and only if there are any.'),
+    timeMs: timeMs("Only with `stays`: the sender's time"),
     hasDefaults: boolean(
       'Only with `TM-Findings`. Peers apply the default protections only while all monitors send it.',
     ),

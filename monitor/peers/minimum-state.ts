@@ -1,4 +1,4 @@
-import { fits } from '../api/reader.ts';
+import { fits, readCopy } from '../api/reader.ts';
 import { type Stay, stay } from '../api/shared-schemas.ts';
 
 /** A minimum that is missed again within this time of its end has relapsed. */
@@ -14,9 +14,11 @@ const ROOM_STAY_MS = 10_000;
 /** What a pool is short of: caches that pass their thresholds, or room on them. */
 export type Shortage = 'caches' | 'room';
 
-/** Returns the valid stays in a member of another monitor's response. */
-export const readStays = (value: unknown): readonly Stay[] =>
-  (Array.isArray(value) ? value : []).filter((row) => fits(stay, row));
+/** Returns the valid stays in a member of another monitor's response, moved by its `clockShiftMs`. */
+export const readStays = (value: unknown, shiftMs: number): readonly Stay[] =>
+  (Array.isArray(value) ? value : []).flatMap((row) =>
+    fits(stay, row) ? [readCopy(stay, row, shiftMs)] : [],
+  );
 
 /**
  * Whether one minimum of one pool is in force. Normally that is exactly while it is missed. But its end may

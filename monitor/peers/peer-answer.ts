@@ -12,6 +12,7 @@ import type { Verdict } from '../health/verdict.ts';
 import { readJsonObject, readLargeJsonObject } from '../parse/json-value.ts';
 import { PayloadFields } from '../parse/payload-fields.ts';
 import { quotable, typeName, Unreadable, withPrefix } from '../parse/unreadable.ts';
+import { clockShiftMs } from './clock-shift.ts';
 import { readStays } from './minimum-state.ts';
 
 /** A peer's verdict on one cache. */
@@ -66,7 +67,11 @@ export function readPeerAnswer(body: Buffer): PeerAnswer {
     const read = (entry: PayloadFields): boolean => entry.boolean('isAvailable');
     services.set(deliveryServiceId(id), readEntry('deliveryServices', id, serviceEntries[id], read));
   }
-  const stays = readStays(document.raw('stays'));
+  const timeMs = document.raw('timeMs');
+  const stays = readStays(
+    document.raw('stays'),
+    typeof timeMs === 'number' ? clockShiftMs(timeMs, Date.now()) : 0,
+  );
   const isOlder = document.raw('hasDefaults') !== true;
   return {
     caches,

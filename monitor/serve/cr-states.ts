@@ -140,7 +140,7 @@ export class CrStatesWriter {
         `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
     );
     const stays = staysForPeers?.() ?? [];
-    const staysText = stays.length === 0 ? '' : `,"stays":${JSON.stringify(stays)}`;
+    const staysText = stays.length === 0 ? '' : `,"stays":${JSON.stringify(stays)},"timeMs":${Date.now()}`;
     const forPeers = this.#hasFindings ? ',"hasDefaults":true' : '';
     return Buffer.from(`},"deliveryServices":{${services.join(',')}}${staysText}${forPeers}}`);
   }

@@ -1,6 +1,7 @@
 import { type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
+import { clockShiftMs } from '../../peers/clock-shift.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
 import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
@@ -144,15 +145,16 @@ export class ReportExchange {
 
     const { nowMs, wallMs } = known;
     this.#causes?.readReport(report, group, wallMs - Math.round(nowMs - arrivedMs), arrivedMs - sentMs);
+    const shiftMs = clockShiftMs(report.timeMs, wallMs - Math.round(nowMs - arrivedMs));
     if (this.statuses.offer(report, wallMs, group)) onStatuses(group);
-    if (report.stays !== undefined) combined.reviewMinimums(wallMs, readStays(report.stays));
+    if (report.stays !== undefined) combined.reviewMinimums(wallMs, readStays(report.stays, shiftMs));
 
     const [senderGroup = group, name = ''] = report.monitors[0] ?? [];
     this.senders.reported(name, report.keyHash);
     const sender = { group: groupName(senderGroup), name, sharesPaths: true };
     const clock = this.#clocks.get(known.roster.find(sender) ?? sender) ?? new RemoteClock();
     const writtenMs = clock.date(report.cursor, sentMs, arrivedMs);
-    const reader = new ReceivedReport(known, report, writtenMs);
+    const reader = new ReceivedReport(known, report, writtenMs, shiftMs);
     if (report.beyondAgeMs !== undefined)
       verdicts.run({ kind: 'uplink-worked', group, timeMs: writtenMs - report.beyondAgeMs });
     verdicts.run({ kind: 'monitors', news: reader.news });

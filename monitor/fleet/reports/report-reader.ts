@@ -2,7 +2,8 @@
 
 import { type CacheName, cacheName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { FLAGS } from '../../api/observations-route.ts';
+import { FLAGS, findings as findingsShape } from '../../api/observations-route.ts';
+import { readCopy } from '../../api/reader.ts';
 import { HEALTHY } from '../../health/cause.ts';
 import { receivedCause } from '../../health/explain.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
@@ -31,8 +32,10 @@ export interface GroupFinding {
   readonly best: PlainObservation;
 }
 
-export function readVerdict(row: VerdictRow): Verdict {
-  const [isAvailable, ipv4Available, ipv6Available, text, findings] = row;
+/** @param shiftMs moves the times of a hold to this monitor's clock */
+export function readVerdict(row: VerdictRow, shiftMs = 0): Verdict {
+  const [isAvailable, ipv4Available, ipv6Available, text, sent] = row;
+  const findings = sent?.hold && shiftMs !== 0 ? readCopy(findingsShape, sent, shiftMs) : sent;
   return sharedVerdict({
     isAvailable,
     ipv4Available,
@@ -77,7 +80,7 @@ export class ReceivedReport {
   readonly #verdicts: readonly Verdict[];
 
   /** @param writtenMs the earliest possible time of the report. Ages count from it, so that passing news on never makes it younger. */
-  constructor(known: Verdicts['known'], report: Report, writtenMs: number) {
+  constructor(known: Verdicts['known'], report: Report, writtenMs: number, shiftMs: number) {
     this.#known = known;
     this.#report = report;
     this.#writtenMs = writtenMs;
@@ -85,7 +88,7 @@ export class ReceivedReport {
       ...this.#readMonitor(row),
       unreached: report.unreached?.[at],
     }));
-    this.#verdicts = report.verdicts.map(readVerdict);
+    this.#verdicts = report.verdicts.map((row) => readVerdict(row, shiftMs));
   }
 
   /** Returns the rows and the summaries that are about caches of this monitor's snapshot. */
