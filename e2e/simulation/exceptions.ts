@@ -6,6 +6,9 @@ import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
 import type { Truth } from './truth.ts';
 
+/** Whether the default minimum is in force on a monitor. */
+export type Minimum = 'off' | 'possible' | 'certain';
+
 /** What a router gets from one monitor about one cache over one IP family. */
 export interface Situation {
   readonly truth: Truth;
@@ -14,6 +17,7 @@ export interface Situation {
   readonly heard: readonly SimulatedMonitor[];
   readonly cache: SimulatedCache;
   readonly family: Family;
+  readonly minimum?: Minimum;
 }
 
 /** With `stale`, the router keeps the state that it has. A right state must then stay right. */
@@ -39,7 +43,7 @@ export const SETTLING_MS = 30_000;
 const SECOND_OPINIONS = 3;
 
 /** The average bandwidth of stats_over_http follows a change within this time. */
-const AVERAGE_MS = 60_000;
+export const AVERAGE_MS = 60_000;
 
 const HIDDEN: Exception = {
   name: 'Firewalls have always hidden the cache from all monitors that this one hears.',
@@ -63,7 +67,8 @@ const NO_UPLINK: Exception = {
   },
 };
 
-export const EXCEPTIONS: readonly Exception[] = [
+/** `protections.ts` adds those that the protections cause. */
+export const FAULT_EXCEPTIONS: readonly Exception[] = [
   HIDDEN,
   NO_UPLINK,
   {
@@ -117,32 +122,6 @@ export const EXCEPTIONS: readonly Exception[] = [
         cache.wasStrained &&
         truth.cdn.clock.nowMs - Math.max(START_MS, cache.bandwidthChangedMs) < AVERAGE_MS) ||
       (['slow', 'trickling'].includes(cache.state) && truth.hasStalled(20_000)),
-  },
-  {
-    name: 'A minimum may keep a cache that still serves clients.',
-    ground: 'a setting',
-    harm: 'uses a bad cache',
-    end: 'enough other caches pass',
-    applies: (one) => {
-      const { truth, cache } = one;
-      const { minPercent, cdnMinPercent } = truth.cdn.rules.protection;
-      const isSlowPath = truth.running.some((other) => truth.cdn.congestionMs(other, cache) > 0);
-      const isOverloaded = cache.load > 1 || cache.hasFailedDisk || ['full', 'slow'].includes(cache.state);
-      const serves = isSlowPath || isOverloaded || cache.lacksPayload(one.monitor, one.family);
-      const isDead =
-        truth.healthOf(cache, one.family) === 'dead' && !cache.lacksPayload(one.monitor, one.family);
-      return isPolled(one) && (minPercent ?? cdnMinPercent) !== undefined && serves && !isDead;
-    },
-  },
-  {
-    name: 'A hold or an ejection keeps out a cache that was overloaded or gave 5xx.',
-    ground: 'a setting',
-    harm: 'avoids a good cache',
-    end: 'the hold ends',
-    applies: (one) => {
-      const { maxHoldMs, maxErrorPercent } = one.truth.cdn.rules.protection;
-      return isPolled(one) && (maxHoldMs ?? maxErrorPercent) !== undefined && one.cache.wasStrained;
-    },
   },
   {
     name: 'A snapshot that lacks many caches is held back.',
@@ -289,7 +268,7 @@ export function mustKeep(one: Situation): boolean {
 
 const isCurrent = ({ mode }: SimulatedMonitor): boolean => mode === 'distributed';
 
-const isPolled = ({ truth, cache }: Situation): boolean => truth.statusOf(cache) === 'REPORTED';
+export const isPolled = ({ truth, cache }: Situation): boolean => truth.statusOf(cache) === 'REPORTED';
 
 const neighboursOf = (truth: Truth, { cachegroup }: SimulatedCache): readonly SimulatedCache[] =>
   truth.cdn.caches.filter((one) => one.cachegroup === cachegroup);

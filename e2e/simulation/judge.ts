@@ -3,12 +3,14 @@
  * neither looks into a monitor nor shares code with one.
  */
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
-import { EXCEPTIONS, type Exception, mustKeep, REFUSALS, SETTLING_MS, type Situation } from './exceptions.ts';
+import { type Exception, mustKeep, REFUSALS, SETTLING_MS, type Situation } from './exceptions.ts';
+import { DefaultMinimum, EXCEPTIONS, isInShortGap } from './protections.ts';
 import { ask, type CrStates } from './router.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
 import { Truth } from './truth.ts';
+import { setsProtection } from './world.ts';
 
 export type Fail = (monitor: string, cache: string, text: string) => void;
 
@@ -34,7 +36,7 @@ interface Expectation {
   /** The cache's status and health. */
   readonly state: string;
   /** The check that it belongs to. */
-  readonly check: 'healthy' | 'down' | 'kept' | 'status';
+  readonly check: 'healthy' | 'down' | 'kept' | 'status' | 'minimum' | 'gap';
   readonly exception: Exception | undefined;
   /** The last times at which an exception applied, and at which the owner had a fault. */
   readonly excusedMs: number;
@@ -51,6 +53,7 @@ export class Judge {
   readonly counts = new Map<string, number>();
   readonly #cdn: SimulatedCdn;
   readonly #fail: Fail;
+  readonly #minimum: DefaultMinimum;
   /** Keyed by `monitor cache family`. */
   readonly #expected = new Map<string, Expectation>();
   /** The extra requests that are planned, as `monitor time`. */
@@ -63,6 +66,7 @@ export class Judge {
   /** It watches from now on, whenever the CDN runs. Call `changed` after each fault. */
   constructor(cdn: SimulatedCdn, fail: Fail) {
     this.truth = new Truth(cdn);
+    this.#minimum = new DefaultMinimum(this.truth);
     this.#cdn = cdn;
     this.#fail = fail;
     const { onVerdict } = cdn;
@@ -79,10 +83,10 @@ export class Judge {
     truth.update();
     const previous = new Map(this.#expected);
     for (const monitor of this.#cdn.monitors) {
-      const heard = truth.heardBy(monitor);
+      const [heard, minimum] = [truth.heardBy(monitor), this.#minimum.on(monitor)];
       for (const cache of this.#cdn.caches)
         for (const family of this.#cdn.rules.families)
-          this.#expect({ truth, monitor, heard, cache, family }, previous);
+          this.#expect({ truth, monitor, heard, cache, family, minimum }, previous);
     }
   }
 
@@ -96,6 +100,11 @@ export class Judge {
     return this.#expected.get(keyOf({ monitor, cache, family }))?.exception;
   }
 
+  /** Returns true if the default minimum may be in force on a monitor. */
+  mayKeep(monitor: SimulatedMonitor): boolean {
+    return this.#minimum.on(monitor) !== 'off';
+  }
+
   /** Returns true if the router may use a bad cache now, or else avoid a good one. */
   excuses(cache: SimulatedCache, isGood: boolean): boolean {
     const harms = ['any', isGood ? 'avoids a good cache' : 'uses a bad cache', 'stale'];
@@ -106,7 +115,8 @@ export class Judge {
         harms.includes(harm) &&
         (harm !== 'stale' || !isGood || !rightOn) &&
         applies(situation);
-      return !this.#isJudged(monitor) || EXCEPTIONS.some(covers);
+      const isKept = !isGood && situation?.minimum === 'certain' && this.truth.isServing(cache, 'ipv4');
+      return !this.#isJudged(monitor) || isKept || EXCEPTIONS.some(covers);
     };
     return this.#cdn.clock.nowMs - this.#refusedMs <= LOOK_MS || this.truth.running.some(isExcused);
   }
@@ -131,9 +141,11 @@ export class Judge {
     const [cdn, { truth }] = [this.#cdn, this];
     if (!cdn.reachesRouter(monitor) || !truth.running.includes(monitor)) return;
     ask(cdn, monitor, '/publish/CrStates', ({ status, body }) => {
+      if (monitor.mode === 'go') truth.answeringGo[status === 200 ? 'add' : 'delete'](monitor);
       if (status !== 200) return this.#judgeRefusal(monitor, body);
       this.#states = (JSON.parse(body) as CrStates).caches;
       this.#servedMs = cdn.clock.nowMs;
+      if (this.#minimum.record(monitor, this.#states)) this.changed();
       if (monitor.mode !== 'go' && this.#isJudged(monitor)) this.#judge(monitor, 'from');
     });
   }
@@ -143,16 +155,20 @@ export class Judge {
     const { nowMs } = this.#cdn.clock;
     const key = keyOf(situation);
     const before = previous.get(key);
+    const wasUsed = before?.isUsed === true && before.rightOn === monitor;
+    if (wasUsed && ['healthy', 'gap'].includes(before.check) && isInShortGap(truth, cache, family))
+      return void this.#expected.set(key, { ...before, check: 'gap' });
     const [status, health] = [truth.statusOf(cache), truth.healthOf(cache, family)];
     const isReached = truth.running.some(
       (one) =>
         truth.reaches(one, cache, family) && (this.#cdn.reachesRouter(one) || situation.heard.includes(one)),
     );
-    const wasUsed = before?.isUsed === true && before.rightOn === monitor;
     const isKept = !isReached && health === 'healthy' && wasUsed && mustKeep(situation);
-    const isGood = health === 'healthy' && (isReached || isKept);
+    const isNeeded =
+      situation.minimum === 'certain' && health !== 'healthy' && isReached && truth.isServing(cache, family);
+    const isGood = isNeeded || (health === 'healthy' && (isReached || isKept));
     const isUsed = status === 'REPORTED' ? isGood : status === 'ONLINE';
-    const state = `${status} ${health}`;
+    const state = `${status} ${health}${isNeeded ? truth.changedMs : ''}`;
     // When a partition ends, the other side brings the state that was right there.
     const disagreed = (other: SimulatedMonitor): boolean =>
       !before?.situation.heard.includes(other) &&
@@ -168,7 +184,16 @@ export class Judge {
     const isOpen = exception !== undefined || (status === 'REPORTED' && health === 'flaky');
     this.#expected.set(key, {
       ...{ situation, isUsed, state, exception },
-      check: status !== 'REPORTED' ? 'status' : isKept ? 'kept' : isUsed ? 'healthy' : 'down',
+      check:
+        status !== 'REPORTED'
+          ? 'status'
+          : isNeeded
+            ? 'minimum'
+            : isKept
+              ? 'kept'
+              : isUsed
+                ? 'healthy'
+                : 'down',
       excusedMs: isOpen ? nowMs : (before?.excusedMs ?? 0),
       ownerlessMs: truth.hasOwner(cache, monitor) ? (before?.ownerlessMs ?? 0) : nowMs,
       rightOn: isOpen ? null : rightOn,
@@ -215,7 +240,9 @@ export class Judge {
     // Each request that a site's balancer gives to a dead monitor delays the news.
     const isLate = rules.groupsPerSite > 0 && truth.running.length < monitors.length;
     const isUsual =
-      Object.keys({ ...rules.protection, ...rules.modes, ...rules.pollingProtocols }).length === 0 &&
+      check !== 'minimum' &&
+      !setsProtection(rules.protection) &&
+      Object.keys({ ...rules.modes, ...rules.pollingProtocols }).length === 0 &&
       packetLoss + uplinkLoss.size === 0 &&
       !truth.hasStalled(SETTLING_MS) &&
       !cache.wasStrained;

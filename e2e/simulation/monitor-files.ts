@@ -20,7 +20,7 @@ export const FIXED_FILES: Readonly<Record<string, string>> = {
 
 /** Returns the content of both cfg files. */
 export function settingsOf(rules: Rules, { name, group, mode }: WorldMonitor): Settings {
-  const isDistributed = mode === 'distributed' || mode === 'go';
+  const isDistributed = mode === 'distributed' || (mode === 'go' && !rules.isGoInLegacyMode);
   const site = {
     site: group,
     site_failover_ms: rules.siteFailoverMs ?? rules.groupFailoverMs,

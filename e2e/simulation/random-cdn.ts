@@ -1,15 +1,28 @@
 /** Draws the layout and the settings of a CDN. */
 import { integerBetween, oneOf, type Random } from '../../sim/seeded-random.ts';
 import type { CdnOptions } from './simulated-cdn.ts';
-import type { Rules } from './world.ts';
+import { NO_DEFAULTS, type Rules } from './world.ts';
 
 /** README.md in this folder says what each kind draws. */
-export const KINDS = ['sequences', 'crashes', 'groups', 'sites', 'mixed', 'outages', 'snapshots'] as const;
+export const KINDS = [
+  'sequences',
+  'crashes',
+  'groups',
+  'sites',
+  'mixed',
+  'outages',
+  'snapshots',
+  'peaks',
+] as const;
 
 export type Kind = (typeof KINDS)[number];
 
 /** Returns one of at least one item. */
 export const pick = <Item>(random: Random, items: readonly Item[]): Item => oneOf(random, items) as Item;
+
+/** Turns the default protections off in a sixth of the CDNs, whatever else a seed has drawn. */
+export const perhapsWithoutDefaults = (options: CdnOptions, seed: number): CdnOptions =>
+  seed % 6 === 5 ? { ...options, protection: { ...NO_DEFAULTS, ...options.protection } } : options;
 
 const BOTH = ['ipv4', 'ipv6'] as const;
 

@@ -1,6 +1,6 @@
 /** Draws a CDN, a snapshot for which some cachegroups may not be prepared, and a fault at about the same time. */
 import { type Random, seededRandom } from '../../sim/seeded-random.ts';
-import { pick } from './random-cdn.ts';
+import { perhapsWithoutDefaults, pick } from './random-cdn.ts';
 import { drawOptions, inLegacyMode } from './random-outage.ts';
 import { kill } from './scenarios.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
@@ -48,7 +48,7 @@ export class RandomEdit {
 
   constructor(seed: number) {
     const random = seededRandom(seed);
-    const drawn = drawOptions(random);
+    const drawn = perhapsWithoutDefaults(drawOptions(random), seed);
     const options = {
       ...drawn,
       ...(random() < 0.15 && inLegacyMode(drawn)),

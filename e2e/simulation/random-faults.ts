@@ -1,7 +1,7 @@
 /** Draws a CDN and a series of faults from a seed. */
 import { cachegroupName } from '../../common/ids.ts';
 import { type Random, seededRandom } from '../../sim/seeded-random.ts';
-import { type Kind, pick, randomCdn } from './random-cdn.ts';
+import { type Kind, perhapsWithoutDefaults, pick, randomCdn } from './random-cdn.ts';
 import { REFERENCE } from './reference.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import { DEFAULT_FAILOVER, FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
@@ -38,7 +38,7 @@ export class RandomFaults {
 
   constructor(kind: Kind, seed: number) {
     const random = seededRandom(seed);
-    const { groups, ...options } = randomCdn(random, kind);
+    const { groups, ...options } = perhapsWithoutDefaults(randomCdn(random, kind), seed);
     const cdn = new SimulatedCdn({
       groups,
       ...options,

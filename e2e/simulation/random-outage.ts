@@ -1,7 +1,7 @@
 /** Draws a CDN with an outage. A seed gives groups and legacy monitors the same places and the same faults. */
 
 import { integerBetween, type Random, seededRandom } from '../../sim/seeded-random.ts';
-import { pick } from './random-cdn.ts';
+import { perhapsWithoutDefaults, pick } from './random-cdn.ts';
 import { change, crash, kill, starve } from './scenarios.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
@@ -65,7 +65,7 @@ export class RandomOutage {
 
   constructor(seed: number, fleet: Fleet) {
     const random = seededRandom(seed);
-    const options = drawOptions(random);
+    const options = perhapsWithoutDefaults(drawOptions(random), seed);
     const legacy = fleet === 'legacy' && inLegacyMode(options);
     const room = Object.fromEntries(Object.keys(options.groups).map((group) => [group, 'a']));
     const places = options.roundTripMs === ROOM_MS ? room : {};

@@ -9,6 +9,7 @@ import type { Kind } from './random-cdn.ts';
 import { RandomEdit } from './random-edit.ts';
 import { RandomFaults } from './random-faults.ts';
 import { RandomOutage } from './random-outage.ts';
+import { RandomPeaks } from './random-peaks.ts';
 import { RandomSequence } from './random-sequence.ts';
 import { Reference } from './reference.ts';
 import type { Step } from './timeline.ts';
@@ -42,8 +43,8 @@ export async function runSeed(kind: Kind, seed: number): Promise<RunResult> {
 type Run = (fail: Fail) => Promise<RunResult['counts']>;
 
 function draw(kind: Kind, seed: number): [Pick<RandomFaults, 'cdn' | 'timeline'>, Run] {
-  if (kind === 'sequences' || kind === 'crashes') {
-    const sequence = new RandomSequence(seed, kind === 'crashes');
+  if (kind === 'sequences' || kind === 'crashes' || kind === 'peaks') {
+    const sequence = kind === 'peaks' ? new RandomPeaks(seed) : new RandomSequence(seed, kind === 'crashes');
     return [sequence, (fail) => playSequence(sequence, fail)];
   }
   if (kind === 'outages') {
@@ -58,7 +59,10 @@ function draw(kind: Kind, seed: number): [Pick<RandomFaults, 'cdn' | 'timeline'>
   return [faults, (fail) => (kind === 'mixed' ? playMixed : playFaults)(faults, fail)];
 }
 
-async function playSequence(sequence: RandomSequence, fail: Fail): Promise<RunResult['counts']> {
+async function playSequence(
+  sequence: RandomSequence | RandomPeaks,
+  fail: Fail,
+): Promise<RunResult['counts']> {
   const { cdn, random } = sequence;
   const judge = new Judge(cdn.start(), fail);
   const play = async (steps: readonly Step[]): Promise<void> => {

@@ -2,10 +2,10 @@
 import { cachegroupName, cacheName } from '../../common/ids.ts';
 import { integerBetween, type Random, seededRandom } from '../../sim/seeded-random.ts';
 import { SETTLING_MS } from './exceptions.ts';
-import { pick } from './random-cdn.ts';
+import { perhapsWithoutDefaults, pick } from './random-cdn.ts';
 import { crashes } from './random-crashes.ts';
 import { ask } from './router.ts';
-import { change, starve } from './scenarios.ts';
+import { change, replace, starve } from './scenarios.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
@@ -64,7 +64,10 @@ export class RandomSequence {
   /** @param hasCrashes true if most faults are to close connections */
   constructor(seed: number, hasCrashes = false) {
     const random = seededRandom(seed);
-    const options = { ...drawOptions(random), ...(hasCrashes && random() < 0.3 && { hasServiceUrl: true }) };
+    const options = {
+      ...perhapsWithoutDefaults(drawOptions(random), seed),
+      ...(hasCrashes && random() < 0.3 && { hasServiceUrl: true }),
+    };
     const cdn = new SimulatedCdn({ ...options, seed: ~seed, snapshotIntervalMs: 5000 });
     this.cdn = cdn;
     this.random = random;
@@ -215,7 +218,7 @@ export class RandomSequence {
           () => this.#cuts.set(`${group} ${cachegroup}`, 'silent'),
         ],
       ],
-      () => [[`monitor ${monitor.name} restarts`, () => this.#restart(monitor.name)]],
+      () => [[`monitor ${monitor.name} restarts`, () => replace(cdn, monitor.name, monitor.mode)]],
       () => [[`${cache.name} is drained`, () => this.#drain((one) => one === cache)]],
       () => [['the dead caches are drained', () => this.#drain((one) => one.state !== 'healthy')]],
       () => [[`a stray client asks in the name of ${group}`, () => this.#strayRequests(monitor, 90)]],
@@ -231,11 +234,6 @@ export class RandomSequence {
     const { cdn } = this;
     for (const one of monitors)
       if (cdn.clock.nowMs - one.machine.stalledUntilMs > 1000) starve(cdn, one, 1000, 60_000);
-  }
-
-  #restart(name: string): void {
-    this.cdn.monitors.find((one) => one.name === name)?.kill();
-    this.cdn.start((one) => one === name);
   }
 
   #drain(isDrained: (cache: SimulatedCache) => boolean): void {

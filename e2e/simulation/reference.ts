@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { groupName, monitorName } from '../../common/ids.ts';
 import type { Fail, Judge } from './judge.ts';
+import { mayBeEjected } from './protections.ts';
 import { askAll, type CrStates } from './router.ts';
 import { SERVICES, type SimulatedCache } from './simulated-cache.ts';
 import { SimulatedMonitor } from './simulated-monitor.ts';
@@ -56,17 +57,21 @@ export class Reference {
     expected: CrStates,
     differing: readonly SimulatedCache[],
   ): void {
-    const { caches, rules } = this.#judge.truth.cdn;
+    const { truth } = this.#judge;
+    const { caches, rules } = truth.cdn;
     for (const cache of caches) {
       // A minimum counts the other caches.
       const isCounted = ({ cachegroup }: SimulatedCache): boolean =>
-        cachegroup === cache.cachegroup || rules.protection.cdnMinPercent !== undefined;
+        cachegroup === cache.cachegroup || Boolean(rules.protection.cdnMinPercent);
       const texts = [served, expected].map((one) => one.caches[cache.name]?.status);
-      const mayBeEjected = cache.errorShare > 0 && rules.protection.maxErrorPercent !== undefined;
+      const hasErrors = cache.errorShare > 0 && Boolean(rules.protection.maxErrorPercent);
+      // The reference has no default protections, and leaves them to the judge.
+      if (mayBeEjected({ truth, monitor, cache })) continue;
+      if (texts[0]?.includes('edge caches of the CDN') && this.#judge.mayKeep(monitor)) continue;
       if (!caches.filter(isCounted).every((one) => this.#isMeasured(monitor, one))) continue;
       if (!differing.includes(cache))
         this.#count(`cache ${upOrDown(served.caches[cache.name]?.isAvailable)}`);
-      else if (!mayBeEjected && !differing.some((one) => isCounted(one) && hasHistory(one, served, expected)))
+      else if (!hasErrors && !differing.some((one) => isCounted(one) && hasHistory(one, served, expected)))
         this.#fail(
           monitor.name,
           cache.name,

@@ -5,6 +5,7 @@ import type { CacheName } from '../../common/ids.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
+import type { Mode } from './world.ts';
 
 /** Starts all monitors, and runs until they serve. */
 export async function started(cdn: SimulatedCdn): Promise<SimulatedCdn> {
@@ -33,6 +34,13 @@ export function forbidDown(cdn: SimulatedCdn): void {
 /** Kills all monitors of a group or a site. */
 export function kill(cdn: SimulatedCdn, group: string): void {
   for (const monitor of cdn.monitors) if (monitor.group === group) monitor.kill();
+}
+
+/** Kills a monitor, and starts one in this mode in its place. */
+export function replace(cdn: SimulatedCdn, name: string, mode: Mode): void {
+  cdn.monitors.find((one) => one.name === name)?.kill();
+  cdn.newModes.set(name, mode);
+  cdn.start((one) => one === name);
 }
 
 /** Lets each group reach only its own caches. */

@@ -12,6 +12,7 @@ export const SAMPLE: Readonly<Record<Kind, number>> = {
   mixed: 4,
   outages: 2,
   snapshots: 2,
+  peaks: 1,
 };
 
 export const seedsFrom = (first: number, length: number): number[] =>

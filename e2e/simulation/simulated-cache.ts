@@ -31,6 +31,10 @@ export const SERVICES = ['images', 'video'] as const;
 export const FAILED_DISKS = 'proxy.process.cache.span.offline';
 
 const SPEED_MBPS = 10_000;
+
+/** The `maxBandwidth` of each cache. */
+export const LIMIT_KBPS = 5_000_000;
+
 const TRICKLE_PIECES = 8;
 
 /** stats_over_http updates its system statistics at this interval. */
@@ -53,6 +57,8 @@ export class SimulatedCache {
   state: CacheHealth = 'healthy';
   /** A load above 25 violates its threshold. */
   load = 1;
+  /** The share of its link that it uses, unless it is `full`. */
+  usage = 0.1;
   hasFailedDisk = false;
   silentFamily: Family | null = null;
   /** The share of 5xx among its responses to clients. */
@@ -63,6 +69,8 @@ export class SimulatedCache {
   hasClients = (): boolean => true;
   /** Returns true if only its service URL passes for this monitor. */
   lacksPayload = (_monitor: WorldMonitor, _family: Family): boolean => false;
+  /** What a request for the payload gets then. `erroring` is a 503. */
+  exporterFault: 'erroring' | 'refusing' | 'hanging' = 'erroring';
   /** Returns how much longer its service URL takes for this monitor. */
   serviceDelayMs = (_monitor: WorldMonitor): number => 0;
   readonly connections: OpenConnections;
@@ -71,7 +79,9 @@ export class SimulatedCache {
   #countedMs: number;
   #errorMs = 0;
   #wasStrained = false;
-  #rate = { bytesPerMs: 0, sinceMs: 0 };
+  /** Its bandwidths, the current one first. */
+  readonly #rates: { readonly kbps: number; readonly sinceMs: number }[] = [];
+  #mostlyErrors: { readonly fromMs: number; readonly untilMs: number } | null = null;
 
   constructor(world: World, index: number, place: Pick<SimulatedCache, 'name' | 'cachegroup' | 'site'>) {
     this.#world = world;
@@ -87,7 +97,22 @@ export class SimulatedCache {
 
   /** The true time at which its bandwidth last changed, or 0. */
   get bandwidthChangedMs(): number {
-    return this.#rate.sinceMs;
+    return this.#rates[0]?.sinceMs ?? 0;
+  }
+
+  get kbps(): number {
+    return 1000 * SPEED_MBPS * (this.state === 'full' ? 0.98 : this.usage);
+  }
+
+  highestKbps(withinMs: number): number {
+    const fromMs = this.#world.clock.nowMs - withinMs;
+    const recent = this.#rates.filter((_, at) => (this.#rates[at - 1]?.sinceMs ?? Infinity) > fromMs);
+    return Math.max(this.kbps, ...recent.map(({ kbps }) => kbps));
+  }
+
+  /** The first and the last true time at which most of its responses were 5xx, if any. */
+  get mostlyErrors(): { readonly fromMs: number; readonly untilMs: number } | null {
+    return this.#mostlyErrors;
   }
 
   /** The true time of its last 503 to any monitor, or 0. */
@@ -104,6 +129,7 @@ export class SimulatedCache {
   recover(): void {
     this.state = 'healthy';
     this.load = 1;
+    this.usage = 0.1;
     this.hasFailedDisk = false;
     this.silentFamily = null;
     this.errorShare = 0;
@@ -117,10 +143,12 @@ export class SimulatedCache {
     const { nowMs } = this.#world.clock;
     const ms = nowMs - this.#countedMs;
     const counters = this.#counters;
-    const bytesPerMs = 125 * SPEED_MBPS * (this.state === 'full' ? 0.98 : 0.1);
+    const bytesPerMs = this.kbps / 8;
     const responses = this.hasClients() ? ms : 0;
-    if (bytesPerMs !== this.#rate.bytesPerMs)
-      this.#rate = { bytesPerMs, sinceMs: this.#rate.bytesPerMs && this.#countedMs };
+    if (this.kbps !== this.#rates[0]?.kbps)
+      this.#rates.unshift({ kbps: this.kbps, sinceMs: this.#rates.length && this.#countedMs });
+    if (this.errorShare > 0.5)
+      this.#mostlyErrors = { fromMs: this.#mostlyErrors?.fromMs ?? this.#countedMs, untilMs: nowMs };
     this.#countedMs = nowMs;
     this.#wasStrained ||= this.state === 'full' || this.load > 1 || this.hasFailedDisk || this.errorShare > 0;
     counters.bytes += ms * bytesPerMs;
@@ -136,10 +164,9 @@ export class SimulatedCache {
     const { state } = this;
     if (state === 'frozen') return false;
     const isPayload = target.startsWith('/_astats');
-    const isError =
-      state === 'erroring' ||
-      (state === 'flaky' && random() < 0.25) ||
-      (isPayload && this.lacksPayload(from, family));
+    const isUnmeasured = isPayload && this.lacksPayload(from, family);
+    if (isUnmeasured && this.exporterFault === 'hanging') return false;
+    const isError = state === 'erroring' || (state === 'flaky' && random() < 0.25) || isUnmeasured;
     if (isError) this.#errorMs = clock.nowMs;
     const bytes = isError ? response(503) : response(200, isPayload ? this.#payload(target) : '');
     const pieces = state === 'trickling' ? TRICKLE_PIECES : 1;

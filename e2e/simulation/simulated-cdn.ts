@@ -9,10 +9,12 @@ import { type NetworkWorld, SimulatedNetwork } from './simulated-network.ts';
 import {
   addressOf,
   CDN,
+  type Mode,
   PORTS,
   ROOM_MS,
   type Rules,
   type SimulatedSnapshot,
+  setsProtection,
   type WorldMonitor,
 } from './world.ts';
 
@@ -49,6 +51,7 @@ const RULES: Rules = {
   uplinks: {},
   hasNat: false,
   modes: {},
+  isGoInLegacyMode: false,
   unguarded: [],
   clockErrorMs: 3_600_000,
 };
@@ -56,7 +59,7 @@ const RULES: Rules = {
 /** The monitor's own defaults. Scenarios about stand-ins save time with the shorter one of `RULES`. */
 export const DEFAULT_FAILOVER = { groupFailoverMs: 60_000, siteFailoverMs: 15_000 } as const;
 
-/** Protections pass times of day between monitors, so docs/internals/protections.md asks for clocks that agree. */
+/** Holds pass times of day between monitors, so docs/internals/protections.md asks for clocks that agree. */
 const SYNCHRONIZED_ERROR_MS = 500;
 
 export const FIRST_SNAPSHOT: SimulatedSnapshot = { date: 1_700_000_000, statuses: new Map() };
@@ -73,6 +76,8 @@ export class SimulatedCdn implements NetworkWorld {
   document: AssignmentDocument;
   /** The snapshot that a monitor or a group gets from Traffic Ops, if it is not the first one. */
   readonly snapshots = new Map<string, SimulatedSnapshot>();
+  /** The modes that have replaced those of the rules. Each applies from that monitor's next start. */
+  readonly newModes = new Map<string, Mode>();
   deadMonitorsRefuse = false;
   /** True if a restarted monitor finds its backups, holds and history, and has the same clock. */
   keepsDisks = false;
@@ -91,7 +96,11 @@ export class SimulatedCdn implements NetworkWorld {
   /** No monitor runs yet. */
   constructor({ groups, redundancy = 'All', roundTripMs = 300, seed = 1, ...rules }: CdnOptions) {
     this.random = seededRandom(seed);
-    this.rules = { ...RULES, ...(rules.protection && { clockErrorMs: SYNCHRONIZED_ERROR_MS }), ...rules };
+    this.rules = {
+      ...RULES,
+      ...(setsProtection(rules.protection) && { clockErrorMs: SYNCHRONIZED_ERROR_MS }),
+      ...rules,
+    };
     this.roundTripMs = (place, other) => (place === other ? ROOM_MS : roundTripMs);
     const places = Object.entries(groups).flatMap(([site, { cachegroups }]) =>
       Object.entries(cachegroups).flatMap(([cachegroup, length]) =>
@@ -114,15 +123,18 @@ export class SimulatedCdn implements NetworkWorld {
         const index = this.monitors.findIndex((monitor) => monitor.name === name);
         const before = this.monitors[index];
         if (before?.isAlive === true || !isWanted(name, group)) continue;
-        const mode = this.rules.modes[name] ?? 'distributed';
         this.monitors[index < 0 ? this.monitors.length : index] = new SimulatedMonitor(
           this,
-          { name, group, mode },
+          { name, group, mode: this.modeOf(name) },
           this.keepsDisks ? before?.machine : undefined,
         );
       }
     }
     return this;
+  }
+
+  modeOf(monitor: string): Mode {
+    return this.newModes.get(monitor) ?? this.rules.modes[monitor] ?? 'distributed';
   }
 
   /** Gives all monitors a new assignment. */

@@ -1,5 +1,6 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import { FINDINGS_HEADER } from '../../monitor/api/paths.ts';
 import type { Traffic } from '../../monitor/serve/http/peer-traffic.ts';
 import { oneOf } from '../../sim/seeded-random.ts';
 import type { Accept, Route } from './machine/connection.ts';
@@ -104,7 +105,9 @@ export class SimulatedNetwork {
         if (port === PORTS.newHttp && cache.lacks.includes('port')) return 'refused';
         const isHanging = cache.state === 'hanging' && port === PORTS.service;
         if (cache.state === 'silent' || cache.silentFamily === family || isHanging) return 'silent';
-        return cache.state === 'refusing' ? 'refused' : 'open';
+        const isExporterDown =
+          port !== PORTS.service && cache.exporterFault === 'refusing' && cache.lacksPayload(from, family);
+        return cache.state === 'refusing' || isExporterDown ? 'refused' : 'open';
       },
       accept: cache.connections.track(
         plainServer((target, write, connection) => {
@@ -145,7 +148,11 @@ export class SimulatedNetwork {
         const accept = accepting?.machine.listeners.get(port);
         if (accept === undefined) return () => connection.reset();
         if (from.mode === 'go' || accepting?.mode === 'go')
-          return without(from.mode === 'go' ? API_ROUTES : NEW_ROUTES, GO_PAGE, accept)(connection);
+          return without(
+            from.mode === 'go' ? API_ROUTES : NEW_ROUTES,
+            GO_PAGE,
+            withoutFindings(accept),
+          )(connection);
         return (world.rules.hasUiRoutes ? accept : without(UI_ROUTES, response(404), accept))(connection);
       },
       onData: (bytes, to) => {
@@ -162,6 +169,16 @@ export class SimulatedNetwork {
     };
   }
 }
+
+/** Go monitors neither send nor know this header, so they exchange no findings and no `hasDefaults`. */
+const withoutFindings =
+  (accept: Accept): Accept =>
+  (connection) => {
+    const server = accept(connection);
+    const strip = (bytes: Buffer): Buffer =>
+      Buffer.from(bytes.toString('latin1').replace(`${FINDINGS_HEADER}: 1\r\n`, ''), 'latin1');
+    return (packet) => server(typeof packet === 'string' ? packet : strip(packet));
+  };
 
 /** Returns a server that gives a fixed answer on some routes. */
 const without =

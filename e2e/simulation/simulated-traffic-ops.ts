@@ -2,14 +2,16 @@ import { type Database, TrafficOpsApi } from '../../sim/traffic-ops-api.ts';
 import { type DocumentName, ServedDocument } from '../../sim/traffic-ops-http.ts';
 import type { Accept } from './machine/connection.ts';
 import { parseRequest, response } from './plain-http.ts';
-import { FAILED_DISKS, SERVICES, type SimulatedCache } from './simulated-cache.ts';
+import { FAILED_DISKS, LIMIT_KBPS, SERVICES, type SimulatedCache } from './simulated-cache.ts';
 import {
   addressOf,
   CDN,
   type Edit,
   type Mode,
   NEW_PATH,
+  NO_DEFAULTS,
   PORTS,
+  type Rules,
   type SimulatedSnapshot,
   type World,
   type WorldMonitor,
@@ -72,7 +74,7 @@ export class SimulatedTrafficOps {
         profile: isNew('path') ? 'NEW' : 'EDGE',
         status: statuses.get(name) ?? 'REPORTED',
         cachegroup: moves?.get(name) ?? firstCachegroup,
-        interfaces: [{ name: interfaceName, monitor: true, maxBandwidth: 5_000_000, ipAddresses }],
+        interfaces: [{ name: interfaceName, monitor: true, maxBandwidth: LIMIT_KBPS, ipAddresses }],
         deliveryServices: services.map((xmlId) => ({ xmlId })),
       };
     });
@@ -91,6 +93,8 @@ export class SimulatedTrafficOps {
   /** The groups lie on the equator in their order, each with its cachegroups. */
   #monitoring(snapshot: SimulatedSnapshot, mode: Mode): object {
     const { groups } = this.#world.document;
+    const hasDefaults = mode !== 'go' && mode !== 'reference';
+    const protection = { ...(!hasDefaults && NO_DEFAULTS), ...this.#world.rules.protection };
     const places = groups.flatMap(({ name: group }, index) => {
       const caches = this.#caches.filter(({ site }) => site === group);
       const names = caches.map(({ name, firstCachegroup }) => snapshot.moves?.get(name) ?? firstCachegroup);
@@ -113,21 +117,21 @@ export class SimulatedTrafficOps {
       trafficMonitors: mode === 'reference' ? [] : monitors,
       cacheGroups: places,
       profiles: [
-        { name: 'EDGE', type: 'EDGE', parameters: this.#cacheParameters(snapshot.pollingPath) },
+        { name: 'EDGE', type: 'EDGE', parameters: this.#cacheParameters(protection, snapshot.pollingPath) },
         ...(snapshot.edits
-          ? [{ name: 'NEW', type: 'EDGE', parameters: this.#cacheParameters(NEW_PATH) }]
+          ? [{ name: 'NEW', type: 'EDGE', parameters: this.#cacheParameters(protection, NEW_PATH) }]
           : []),
       ],
       deliveryServices: SERVICES.map((xmlId) => ({
         ...{ xmlId, status: 'REPORTED', type: 'HTTP', totalKbpsThreshold: SERVICE_LIMIT_KBPS },
         hostRegexes: [`.*\\.${xmlId}\\..*`],
       })),
-      config: this.#monitorParameters(),
+      config: this.#monitorParameters(protection),
     };
   }
 
-  #cacheParameters(pollingPath = '/_astats'): object {
-    const { format, timeoutMs, protection, hasServiceUrl, hasStatPolls, queryTimeMs } = this.#world.rules;
+  #cacheParameters(protection: Rules['protection'], pollingPath = '/_astats'): object {
+    const { format, timeoutMs, hasServiceUrl, hasStatPolls, queryTimeMs } = this.#world.rules;
     return {
       'health.polling.url': `http://\${hostname}${pollingPath}?application=&inf.name=\${interface_name}`,
       'health.polling.format': format,
@@ -142,11 +146,11 @@ export class SimulatedTrafficOps {
       'health.fall': protection.fall,
       'health.rise': protection.rise,
       'health.hold.max.ms': protection.maxHoldMs,
-      'health.errors.max.percent': protection.maxErrorPercent ?? 0,
+      'health.errors.max.percent': protection.maxErrorPercent,
     };
   }
 
-  #monitorParameters(): object {
+  #monitorParameters(protection: Rules['protection']): object {
     const { rules, document } = this.#world;
     const sites = document.groups.map(({ name }, index) => [
       `distributed_polling.site.${name}`,
@@ -157,7 +161,7 @@ export class SimulatedTrafficOps {
       'health.polling.interval': 2 * rules.intervalMs,
       'peers.polling.interval': rules.peerIntervalMs,
       'tm.polling.interval': rules.snapshotIntervalMs,
-      'health.min.available.percent': rules.protection.cdnMinPercent ?? 0,
+      'health.min.available.percent': protection.cdnMinPercent,
       ...(rules.groupsPerSite > 0 && Object.fromEntries(sites)),
     };
   }

@@ -11,6 +11,10 @@ export type Health = 'healthy' | 'flaky' | 'overloaded' | 'unfit' | 'dead';
 /** A longer stall is a pause, and a shorter one a lack of CPU. */
 const PAUSE_MS = 1200;
 
+const isDead = ({ state, silentFamily }: SimulatedCache, family: Family): boolean =>
+  ['silent', 'refusing', 'erroring', 'hanging', 'frozen', 'trickling'].includes(state) ||
+  silentFamily === family;
+
 /** What is true of the network, the caches and the machines. It reads nothing inside a monitor. */
 export class Truth {
   readonly cdn: SimulatedCdn;
@@ -28,6 +32,10 @@ export class Truth {
   /** Those whose paths were closed already when it last reached anything outside its building. */
   readonly #closed = new Map<SimulatedMonitor, readonly SimulatedCache[]>();
   readonly #heard = new Map<SimulatedMonitor, readonly SimulatedMonitor[]>();
+  /** The start of each cache's time without a payload, and the last change before it. */
+  readonly #gaps = new Map<SimulatedCache, { readonly sinceMs: number; readonly calmMs: number }>();
+  /** The Go monitors whose last answer to the router was 200. The judge keeps it up to date. */
+  readonly answeringGo = new Set<SimulatedMonitor>();
   #state = '';
   #dates = '';
 
@@ -52,12 +60,16 @@ export class Truth {
     this.running = this.members.filter((one) => one.isAlive && (this.#pausedUntilMs.get(one) ?? 0) <= nowMs);
     for (const snapshot of this.running.map((one) => cdn.snapshotOf(one)))
       if (snapshot.date > (this.newest?.date ?? 0)) this.newest = snapshot;
+    for (const cache of cdn.caches) {
+      if (!cdn.rules.families.some((family) => this.lacksPayload(cache, family))) this.#gaps.delete(cache);
+      else this.#gaps.getOrInsert(cache, { sinceMs: nowMs, calmMs: this.calmMs });
+    }
     const dates = JSON.stringify([...cdn.snapshots].map(([name, { date }]) => [name, date]));
     if (dates !== this.#dates && this.#state !== '') this.snapshotMs = nowMs;
     this.#dates = dates;
     const state = JSON.stringify([
       ...[dates, cdn.document, cdn.packetLoss, [...cdn.uplinkLoss]],
-      cdn.caches.map((cache) => [cache.state, cache.load, cache.errorShare, cache.videoKbps]),
+      cdn.caches.map((cache) => [cache.state, cache.load, cache.usage, cache.errorShare, cache.videoKbps]),
       cdn.caches.map((cache) => cdn.rules.families.map((family) => this.healthOf(cache, family))),
       this.running.map((one) => [
         ...[one.name, one.startedMs, cdn.reachesRouter(one)],
@@ -86,9 +98,7 @@ export class Truth {
   healthOf(cache: SimulatedCache, family: Family = 'ipv4'): Health {
     const { format, hasStatPolls, queryTimeMs, timeoutMs } = this.cdn.rules;
     const { state } = cache;
-    const lacksPayload = this.cdn.monitors.some((one) => cache.lacksPayload(one, family));
-    if (['silent', 'refusing', 'erroring', 'hanging', 'frozen', 'trickling'].includes(state)) return 'dead';
-    if (cache.silentFamily === family || lacksPayload) return 'dead';
+    if (isDead(cache, family) || this.lacksPayload(cache, family)) return 'dead';
     const isSlow = state === 'slow' && queryTimeMs > 0;
     // The round trips to a far owner take more of the timeout than a slow cache leaves.
     const isLate = (one: SimulatedMonitor): boolean =>
@@ -96,6 +106,35 @@ export class Truth {
     if (state === 'flaky' || (state === 'slow' && !isSlow && this.cdn.monitors.some(isLate))) return 'flaky';
     if (cache.load > 25 || isSlow || (state === 'withdrawn' && format === 'astats')) return 'unfit';
     return state === 'full' || (cache.hasFailedDisk && hasStatPolls) ? 'overloaded' : 'healthy';
+  }
+
+  lacksPayload(cache: SimulatedCache, family: Family): boolean {
+    return this.cdn.monitors.some((one) => cache.lacksPayload(one, family));
+  }
+
+  /** Returns true if a monitor can see that a cache serves its clients, whatever its load. */
+  isServing(cache: SimulatedCache, family: Family): boolean {
+    const { hasServiceUrl, format } = this.cdn.rules;
+    if (isDead(cache, family)) return false;
+    return this.lacksPayload(cache, family)
+      ? hasServiceUrl
+      : cache.state !== 'withdrawn' || format !== 'astats';
+  }
+
+  /** Returns the time for which a cache has had no payload, or infinity if it has one. */
+  gapMs(cache: SimulatedCache): number {
+    return this.cdn.clock.nowMs - (this.#gaps.get(cache)?.sinceMs ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** Returns true if nothing has changed in this time before a cache lost its payload, nor since then. */
+  wasCalmBeforeGap(cache: SimulatedCache, ms: number): boolean {
+    const gap = this.#gaps.get(cache);
+    return gap !== undefined && gap.calmMs >= ms && gap.sinceMs === this.changedMs;
+  }
+
+  /** Returns true if the default protections of a monitor must wait. */
+  hearsGo(monitor: SimulatedMonitor): boolean {
+    return this.heardBy(monitor).some((one) => this.answeringGo.has(one));
   }
 
   isOpen(monitor: SimulatedMonitor, cache: SimulatedCache, family: Family = 'ipv4'): boolean {

@@ -16,6 +16,7 @@ export interface Rules extends Omit<VerdictRules, 'longestTimeoutMs'> {
   readonly timeoutMs: number;
   readonly snapshotIntervalMs: number;
   readonly families: readonly Family[];
+  /** A missing value is unset in Traffic Ops, so the monitor's default applies. */
   readonly protection: Partial<Protection>;
   readonly format: 'astats' | 'stats_over_http';
   readonly interfaceName: string;
@@ -37,15 +38,27 @@ export interface Rules extends Omit<VerdictRules, 'longestTimeoutMs'> {
   readonly uplinks: Readonly<Record<string, string>>;
   /** True if requests between monitors do not come from the addresses in the assignment. */
   readonly hasNat: boolean;
-  /** Keyed by monitor. The others are `distributed`. */
+  /** The modes at the start, keyed by monitor. The others are `distributed`. */
   readonly modes: Readonly<Record<string, Mode>>;
+  /** True if the `go` monitors are in legacy mode. */
+  readonly isGoInLegacyMode: boolean;
   /** The monitors that hold no snapshot back, like Go's. */
   readonly unguarded: readonly string[];
   /** Each monitor's clock is wrong by up to this much. */
   readonly clockErrorMs: number;
 }
 
-/** A `go` monitor serves and uses only Go's routes. The `reference` is in legacy mode, without peers. */
+/** These values turn the default protections off. */
+export const NO_DEFAULTS = { cdnMinPercent: 0, maxErrorPercent: 0 } as const;
+
+/** Returns true if any protection is turned on by a parameter. */
+export const setsProtection = (protection: Partial<Protection> = {}): boolean =>
+  Object.values(protection).some((value) => value > 0);
+
+/**
+ * A `go` monitor serves and uses only Go's routes. The `reference` is in legacy mode, without peers. Neither has the
+ * default protections.
+ */
 export type Mode = 'distributed' | 'legacy' | 'go' | 'reference';
 
 /** A firewall near the cache makes a path `refused`, and one near the monitor `blocked`. `forbidden` is a 403. */

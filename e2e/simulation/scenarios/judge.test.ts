@@ -3,19 +3,26 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Judge } from '../judge.ts';
 import { change, GROUPS, kill, stopTicks } from '../scenarios.ts';
+import type { SimulatedCache } from '../simulated-cache.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, SimulatedCdn } from '../simulated-cdn.ts';
+import { NO_DEFAULTS } from '../world.ts';
 
 /** Returns the judge's first complaint about a fault, or an empty text. */
 async function complaint(
-  fault: (cdn: SimulatedCdn) => void,
+  fault: (cdn: SimulatedCdn) => void | Promise<void>,
   options: Partial<CdnOptions> = {},
+  inTrafficOps = options.protection,
 ): Promise<string> {
   const cdn = new SimulatedCdn({ groups: GROUPS, ...DEFAULT_FAILOVER, roundTripMs: 20, ...options });
   let first = '';
-  const judge = new Judge(cdn.start(), (_monitor, _cache, text) => {
+  // Traffic Ops keeps the documents that it has served first, so the judge can be given other parameters.
+  const { protection } = cdn.rules;
+  Object.assign(cdn.rules, { protection: inTrafficOps ?? protection });
+  Object.assign((await cdn.start().run(1000)).rules, { protection });
+  const judge = new Judge(cdn, (_monitor, _cache, text) => {
     first ||= text;
   });
-  fault(await cdn.run(33_800));
+  await fault(await cdn.run(32_800));
   judge.changed();
   await cdn.run(40_000);
   return first;
@@ -56,4 +63,38 @@ it('the judge notices monitors that all refuse the router without a reason', asy
     cdn.pathOf = (_, { site }) => (site === 'a' ? 'silent' : 'open');
   };
   assert.match(await complaint(refuses), /^refused by a-0, the router uses a1-0/);
+});
+
+const setting = (prefix: string, values: Partial<SimulatedCache>) => (cdn: SimulatedCdn) =>
+  change(cdn, prefix, values);
+
+it('the judge notices monitors without the default minimum, in a peak and without room', async () => {
+  const peak = setting('', { load: 40 });
+  assert.equal(await complaint(peak), '');
+  assert.match(await complaint(peak, {}, NO_DEFAULTS), /the router avoids a1-0 over ipv4 30/);
+  const fills = async (cdn: SimulatedCdn): Promise<void> => {
+    change(cdn, 'a', { state: 'full' });
+    await cdn.run(55_000);
+  };
+  assert.match(await complaint(fills, { hasUiRoutes: true }, NO_DEFAULTS), /the router avoids a1-0/);
+});
+
+it('the judge notices a minimum that keeps a cache while enough others pass, or beside a Go monitor', async () => {
+  assert.match(
+    await complaint(setting('a', { load: 40 }), {}, { cdnMinPercent: 75 }),
+    /the router uses a1-0/,
+  );
+  const besideGo = { modes: { 'c-0': 'go' } } as const;
+  assert.match(
+    await complaint(setting('', { load: 40 }), besideGo, { cdnMinPercent: 50 }),
+    /the router uses a1-0/,
+  );
+});
+
+it('the judge notices the ejection of a cache that serves most requests well', async () => {
+  const fault = setting('a1-0', { errorShare: 0.3 });
+  assert.match(
+    await complaint(fault, { hasStatPolls: true }, { maxErrorPercent: 10 }),
+    /the router avoids a1-0/,
+  );
 });

@@ -15,6 +15,7 @@ import {
   setLoad,
   staysDown,
 } from '../protection-steps.ts';
+import { GAP_MS } from '../protections.ts';
 import { assertDown, forbidDown, kill, started } from '../scenarios.ts';
 import type { SimulatedCache } from '../simulated-cache.ts';
 import type { CdnOptions, SimulatedCdn } from '../simulated-cdn.ts';
@@ -65,10 +66,10 @@ for (const [setup, options] of Object.entries(SETUPS)) {
       async (start) => {
         const cdn = await start({ minPercent: 75, fall: 3, rise: 2, maxHoldMs: 300_000 });
         breakExporters(cdn, 1);
-        assertDown(await cdn.run(15_000), ['lon-0']);
+        assertDown(await cdn.run(GAP_MS + 15_000), ['lon-0']);
         breakExporters(cdn, 6);
-        forbidDown(await cdn.run(15_000));
-        for (const monitor of (await cdn.run(60_000)).alive) {
+        forbidDown(await cdn.run(GAP_MS + 15_000));
+        for (const monitor of (await cdn.run(30_000)).alive) {
           const { ipv4Available, ipv6Available, ...verdict } = monitor.verdictOn(FIRST);
           assert.match(statusText(verdict), /kept available: only 0 of 4 caches.*service URL passes/);
           assert.deepEqual([ipv4Available, ipv6Available], [true, cdn.rules.families.length === 2]);
@@ -270,7 +271,7 @@ describe('protection while a path fails', () => {
     const cdn = await start({ minPercent: 75 });
     cutOwnerOff(cdn);
     breakExporters(await cdn.run(10_000), 4);
-    assertDown(await cdn.run(15_000), []);
+    assertDown(await cdn.run(GAP_MS + 15_000), []);
     forbidDown(cdn);
     await cdn.run(60_000);
   });

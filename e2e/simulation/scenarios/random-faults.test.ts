@@ -21,6 +21,7 @@ const KINDS = [
   { kind: 'mixed', checks: COMPARISONS, inCi: 20, chosen: [], fixed: 20, drawn: 700 },
   { kind: 'outages', checks: SCORES, inCi: 20, chosen: [], fixed: 20, drawn: 500 },
   { kind: 'snapshots', checks: CLOSED_PORTS, inCi: 15, chosen: [], fixed: 20, drawn: 500 },
+  { kind: 'peaks', checks: ['healthy', 'down', 'minimum'], inCi: 8, chosen: [], fixed: 20, drawn: 500 },
 ] as const;
 
 /** With `SHARE=2/3`, this is the second of three processes that share the seeds. */
