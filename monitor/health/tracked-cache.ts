@@ -16,6 +16,7 @@ import { Damping, isProtected } from './damping.ts';
 import { type AvailabilityEvent, pollEvent } from './events.ts';
 import { type FamilyLoss, familyChange, isUpOver } from './family-events.ts';
 import { findingsOf } from './findings.ts';
+import { isUpWithoutRate } from './first-rate.ts';
 import { type ErrorShares, type Hold, type HoldReason, isActive, nextHold, reasonOf } from './hold.ts';
 import { LocalPolls, lastEvaluation } from './local-polls.ts';
 import { isPolledOver, type MonitoredCache } from './monitored-cache.ts';
@@ -192,7 +193,8 @@ export class TrackedCache implements CacheState {
           this.unproven.includes(family),
         ));
 
-    if (needsMorePolls(this) && this.#hasEnoughPolls(poll, evaluation, rules)) this.#endWait(rules, family);
+    const isEnough = needsMorePolls(this) && this.#hasEnoughPolls(poll, evaluation, rules);
+    if (isEnough && !isUpWithoutRate(this, family, cause, rules.protocol)) this.#endWait(rules, family);
     if (!decides) return NO_EFFECT;
 
     this.decisiveMs = poll.monotonicMs;
