@@ -132,10 +132,7 @@ export function newPeering(context: MonitorContext, parts: Parts): Peering {
 
 export const newOlderPeers = ({ logs }: MonitorContext, parts: Parts): OlderPeers =>
   new OlderPeers({
-    answering: () => [
-      ...parts.peering.states.available.flatMap(({ name, answer }) => (answer.isOlder ? name : [])),
-      ...(parts.distributed?.peering.olderMembers ?? []),
-    ],
+    answering: () => [...parts.peering.states.older, ...(parts.distributed?.peering.olderMembers ?? [])],
     onChange: () => parts.applyAgain(),
     log: logs.for('config'),
   });

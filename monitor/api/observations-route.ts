@@ -260,6 +260,10 @@ export const observations = object(
     ),
     snapshotEntry: unchecked(about(snapshotEntry, 'What that snapshot changed, if the sender knows.')),
     stays: unchecked(list(stay)),
+    olderMembers: list(
+      string(),
+      "The members of the sender's group that answer without `hasDefaults`. Only in whole reports.",
+    ),
     hasDefaults: boolean('As in CrStates. Only in whole reports.'),
     starts: unchecked(list(startRow, 'When the sender and other monitors started. Only in whole reports.')),
     site: about(

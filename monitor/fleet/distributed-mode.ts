@@ -86,6 +86,7 @@ export class DistributedMode implements GroupNews {
       combined,
       snapshots,
       ownCaches: () => (options.servesOwnVerdicts() ? this.ownCaches : null),
+      olderMembers: () => parts.peering.states.older,
       unreachedGroups: () => this.peering.unreachedGroups(),
       onStatuses: (group) => this.#statusesChanged(group),
     });

@@ -194,6 +194,11 @@ export class PeerStates<Name extends string> {
     return this.#available;
   }
 
+  /** The available peers that lack the default protections. */
+  get older(): readonly Name[] {
+    return this.available.flatMap(({ name, answer }) => (answer.isOlder ? [name] : []));
+  }
+
   /** Increases with each result and each config. */
   get revision(): number {
     return this.#revision;

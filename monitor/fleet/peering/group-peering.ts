@@ -80,6 +80,8 @@ export class GroupPeering {
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
   readonly #members = new Map<MonitorName, MemberRecord>();
   #olderMembers = new Set<MonitorName>();
+  /** What each other group has last reported. A member that was down is asked again only after a long pause. */
+  readonly #reportedOlder = new Map<string, readonly string[]>();
   readonly #memberVerdicts = new MemberVerdicts();
   readonly #knownRuns = new KnownRuns();
   readonly #relays = new Relays();
@@ -136,7 +138,8 @@ export class GroupPeering {
         ...members.map((one) => one.name),
       ]),
     );
-    for (const map of [this.#members, this.#pathsMs]) keepOnly<string, unknown>(map, names);
+    for (const map of [this.#members, this.#pathsMs, this.#reportedOlder])
+      keepOnly<string, unknown>(map, names);
     this.#olderMembers = this.#olderMembers.intersection(names);
     this.#relays.keepOnly(names);
     this.#memberVerdicts.keepOnly(names);
@@ -167,8 +170,8 @@ export class GroupPeering {
   }
 
   /** The members whose last answer shows that they lack the default protections. */
-  get olderMembers(): Iterable<MonitorName> {
-    return this.#olderMembers;
+  get olderMembers(): Iterable<string> {
+    return new Set([...this.#olderMembers, ...[...this.#reportedOlder.values()].flat()]);
   }
 
   member(name: MonitorName): Readonly<MemberRecord> {
@@ -303,6 +306,8 @@ export class GroupPeering {
     // One failed member does not make its group unreachable while there is another member to try.
     const hasOther = !verdicts.known.roster.isFailing(group);
     const isPartial = outcome.kind === 'report' && !outcome.isWhole;
+    if (!isPartial)
+      this.#reportedOlder.set(group, (outcome.kind === 'report' && outcome.report.olderMembers) || []);
     if (!isPartial) this.#noteDefaults(member, polled);
     if (group !== this.#own?.name && (error === null ? !isPartial : !hasOther)) {
       this.states.store(polled);

@@ -32,6 +32,8 @@ export interface ReportExchangeOptions {
   readonly ownCaches?: () => readonly CacheState[] | null;
   /** Returns the groups that do not respond to this monitor, or null until it has asked them. */
   readonly unreachedGroups?: () => readonly GroupName[] | null;
+  /** Returns the members of this monitor's group that lack the default protections. */
+  readonly olderMembers?: () => readonly string[];
   /** Called when another monitor's newer snapshot changes the status of a cache. */
   readonly onStatuses: (from: GroupName) => void;
 }
@@ -103,6 +105,8 @@ export class ReportExchange {
     const reached = request.site ? [] : relay.filter((one) => roster.reaches(groupName(one)));
     const askedBy = request.site ? [] : roster.requestAges(group === self.group);
     const isShared = !uplink.isBeyond(group);
+    const olderMembers =
+      request.isWhole && group !== self.group ? (this.#options.olderMembers?.() ?? []) : [];
     const own = this.#own.write(request);
     const groups = this.sites.groupsFor(request);
     const writer = new ReportWriter(verdicts.known, { ...request, cursor, relay: groups });
@@ -115,6 +119,7 @@ export class ReportExchange {
       ...(request.isWhole && { keyHash: this.senders.keyHash, uplink: uplink.own, hasDefaults: true }),
       ...(isShared &&
         network.beyondMs > NEVER && { beyondAgeMs: Math.max(0, Math.round(nowMs - network.beyondMs)) }),
+      ...(olderMembers.length > 0 && { olderMembers }),
       ...(askedBy.length > 0 && { askedBy }),
       ...(own && { own }),
       ...(reached.length === 0 ? {} : { reached }),
