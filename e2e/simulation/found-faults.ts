@@ -100,6 +100,12 @@ export const foundFaults: readonly FoundFault[] = [
   ['outages', [895081, 895186], null],
   // Behind firewalls, an owner whose caches are all dead answers 503 for good beside older monitors.
   ['outages', [520001], 'takes its caches down, if firewalls keep it from all others'],
+  // A group asks a Go monitor that was down only after a long pause, and applies the defaults beside it.
+  ['peaks', [112], 'as soon as a Go monitor returns from a long outage'],
+  // A starting monitor serves a full cache over the IP family of its first poll, which has no rate.
+  ['peaks', [53], 'serve no full cache over the IP family of their first poll'],
+  // The simulation expects a cache to outlast a restart of its exporter, although its monitor ends at that moment.
+  ['peaks', [44, 154], null],
   // The statuses of a newer snapshot take a renamed cache for OFFLINE.
   ['snapshots', [367], 'a renamed cache is not taken for OFFLINE'],
   // An owner whose caches all have a closed port cannot confirm its failures.

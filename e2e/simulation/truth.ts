@@ -33,9 +33,10 @@ export class Truth {
   readonly #closed = new Map<SimulatedMonitor, readonly SimulatedCache[]>();
   readonly #heard = new Map<SimulatedMonitor, readonly SimulatedMonitor[]>();
   /** The start of each cache's time without a payload, and the last change before it. */
-  readonly #gaps = new Map<SimulatedCache, { readonly sinceMs: number; readonly calmMs: number }>();
+  readonly #gaps = new Map<SimulatedCache, Readonly<Record<'sinceMs' | 'calmMs' | 'change', number>>>();
   /** The Go monitors whose last answer to the router was 200. The judge keeps it up to date. */
   readonly answeringGo = new Set<SimulatedMonitor>();
+  #changes = 0;
   #state = '';
   #dates = '';
 
@@ -62,7 +63,7 @@ export class Truth {
       if (snapshot.date > (this.newest?.date ?? 0)) this.newest = snapshot;
     for (const cache of cdn.caches) {
       if (!cdn.rules.families.some((family) => this.lacksPayload(cache, family))) this.#gaps.delete(cache);
-      else this.#gaps.getOrInsert(cache, { sinceMs: nowMs, calmMs: this.calmMs });
+      else this.#gaps.getOrInsert(cache, { sinceMs: nowMs, calmMs: this.calmMs, change: this.#changes + 1 });
     }
     const dates = JSON.stringify([...cdn.snapshots].map(([name, { date }]) => [name, date]));
     if (dates !== this.#dates && this.#state !== '') this.snapshotMs = nowMs;
@@ -80,6 +81,7 @@ export class Truth {
     if (state === this.#state) return;
     this.#state = state;
     this.changedMs = nowMs;
+    this.#changes++;
     this.#heard.clear();
     for (const one of this.running) {
       const open = cdn.caches.filter((cache) => this.isOpen(one, cache));
@@ -129,7 +131,7 @@ export class Truth {
   /** Returns true if nothing has changed in this time before a cache lost its payload, nor since then. */
   wasCalmBeforeGap(cache: SimulatedCache, ms: number): boolean {
     const gap = this.#gaps.get(cache);
-    return gap !== undefined && gap.calmMs >= ms && gap.sinceMs === this.changedMs;
+    return gap !== undefined && gap.calmMs >= ms && gap.change === this.#changes;
   }
 
   /** Returns true if the default protections of a monitor must wait. */

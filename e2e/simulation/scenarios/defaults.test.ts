@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { inLegacyMode } from '../random-outage.ts';
 import { askAll, type CrStates } from '../router.ts';
-import { cachesOf, change, cutOwnersPath, forbidDown, replace, started } from '../scenarios.ts';
+import { cachesOf, change, cutOwnersPath, forbidDown, kill, replace, started } from '../scenarios.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, SimulatedCdn } from '../simulated-cdn.ts';
 import { NO_DEFAULTS } from '../world.ts';
 
@@ -134,7 +134,6 @@ it('an explicit 0 lets a peak take all caches down', async () => {
 const GO_FLEETS: readonly (readonly [fleet: string, go: string, options: Partial<CdnOptions>])[] = [
   ['in legacy mode', 'a-0', { ...LEGACY, ...BOTH, isGoInLegacyMode: true }],
   ['that is a group of its own', 'b-0', BOTH],
-  // Another group asks only one of these two.
   ['that is the first member of a group', 'a-0', {}],
   ['that is the second member of a group', 'a-1', {}],
 ];
@@ -153,3 +152,20 @@ for (const [fleet, go, options] of GO_FLEETS) {
     await routersAvoid(await cdn.run(25_000), all, 6000);
   });
 }
+
+it('all groups wait again as soon as a Go monitor returns from a long outage', async () => {
+  const cdn = await start({ modes: { 'a-0': 'go' } });
+  change(cdn, '', { load: 26 });
+  kill(cdn, 'a');
+  (await cdn.run(30_000)).start((name) => name === 'a-1');
+  await routersAvoid(await cdn.run(25_000), [], 3000);
+  await routersAvoid(await cdn.start().run(15_000), cachesOf(cdn, ''), 3000);
+});
+
+it('monitors that start together serve no full cache over the IP family of their first poll', async () => {
+  for (const options of [BOTH, { ...LEGACY, ...BOTH }]) {
+    const cdn = new SimulatedCdn({ groups, roundTripMs: 40, ...options });
+    change(cdn, 'a1-0', { state: 'full' });
+    await routersAvoid(cdn.start(), ['a1-0'], 15_000);
+  }
+});

@@ -15,6 +15,7 @@ import {
   starve,
 } from '../scenarios.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, FIRST_SNAPSHOT, SimulatedCdn } from '../simulated-cdn.ts';
+import { NO_DEFAULTS } from '../world.ts';
 
 const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
   new SimulatedCdn({ groups: GROUPS, ...DEFAULT_FAILOVER, roundTripMs: 100, ...options });
@@ -215,7 +216,7 @@ it('a cache that admits only its own group stays up while the member that polls 
 
 it('a restarted monitor in legacy mode brings no full cache back with its first rough rates', async () => {
   const groups = { a: { members: 2, cachegroups: { a1: 2 } } };
-  const options = { format: 'stats_over_http', protection: { fall: 3, rise: 2 } } as const;
+  const options = { format: 'stats_over_http', protection: { ...NO_DEFAULTS, fall: 3, rise: 2 } } as const;
   const cdn = cdnOf({ groups, modes: { 'a-0': 'legacy', 'a-1': 'legacy' }, ...options });
   change(cdn, 'a1-0', { state: 'full' });
   await cdn.start().run(30_000);
