@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { withoutMinimum } from '../../../sim/router/busy-cachegroups.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
 import { missingBrowser } from '../browser.ts';
 import { axeFindings, faintTexts, rows, savedCsv, shows, sortBy } from '../testing/page-checks.ts';
@@ -25,7 +26,10 @@ test('the web UI shows how full the CDN is', { skip: missingBrowser ?? false }, 
   // The threshold leaves 100 Gbps of each link.
   const thresholds = { loadavg: '25.0', availableBandwidthInKbps: `>${300 * GBPS}` };
   const groups = await startTwoGroups(t, {
-    cdn: { state: { speedMbps: 400_000, kbps: 5 * GBPS }, world: { profile: { thresholds } } },
+    cdn: {
+      state: { speedMbps: 400_000, kbps: 5 * GBPS },
+      world: { profile: { thresholds }, monitorParameters: withoutMinimum },
+    },
     // Otherwise second opinions would measure the caches of the group that is killed.
     monitorCfg: { group_failover_ms: 0 },
   });

@@ -39,7 +39,11 @@ test('the web UI explains protected caches', { skip: missingBrowser ?? false }, 
     await shows(page, '#drawer-body .badge', '✕ Held');
     await shows(page, '#drawer-body .reason', /held until [\d:]+ UTC, first overload/);
     await shows(page, '#drawer-body .note', /^It returns at [\d:]+ UTC/);
-    await shows(page, '#drawer-body .facts', 'minimum of 75 % in the cachegroup, holds of up to 8 s');
+    await shows(
+      page,
+      '#drawer-body .facts',
+      'minimum of 75 % in the cachegroup, minimum of 50 % in the CDN, holds of up to 8 s',
+    );
   });
 
   await t.test('kept caches are one click away, and are not disputed', async () => {

@@ -4,6 +4,7 @@ import type { Page } from 'playwright-core';
 import { groupName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import type { Change } from '../../../monitor/api/web-ui-routes.ts';
+import { withoutMinimum } from '../../../sim/router/busy-cachegroups.ts';
 import { withoutHalf } from '../../../sim/traffic-ops.ts';
 import { missingBrowser } from '../browser.ts';
 import { shows } from '../testing/page-checks.ts';
@@ -18,7 +19,9 @@ const lineWith = (page: Page, text: RegExp) => page.locator(LINE).filter({ hasTe
 test('the timeline has the causes', { skip: missingBrowser ?? false }, async (t) => {
   const groups = await startTwoGroups(t, {
     // The default thresholds include the duration of a poll, which depends on the machine.
-    cdn: { world: { edges: 24, profile: { thresholds: { loadavg: '25' } } } },
+    cdn: {
+      world: { edges: 24, profile: { thresholds: { loadavg: '25' } }, monitorParameters: withoutMinimum },
+    },
     monitorCfg: { group_failover_ms: 3000, snapshot_shrink_hold_ms: 3_600_000 },
   });
   const { cdn, fleet, owners } = groups;
