@@ -58,14 +58,13 @@ export const hasSameFamilies = (a: Families, b: Families): boolean =>
  */
 export function withOverload(verdict: Verdict, overload: Cause, usable: Families, cache: Addresses): Verdict {
   if (!cache.hasIpv4 || !cache.hasIpv6) return { ...verdict, cause: overload };
-  const before = findingsOf(overload);
   const overloadedOn = (['ipv4', 'ipv6'] as const).filter(
     (family) => usable[`${family}Available`] && !isUpOver(verdict, family),
   );
-  const findings = { ...before, overloadedOn };
+  const findings = { ...findingsOf(overload), overloadedOn };
   const serves = (family: Family): boolean => overloadedOn.includes(family) || isUpOver(verdict, family);
   const note = serves('ipv4') && serves('ipv6') ? '' : familiesText(findings);
-  const renamed = (text: string) => text.replace(familiesText(before), '') + note;
+  const renamed = (text: string) => text.replace(FAMILY_NOTE, '') + note;
   const [text, inner] = [renamed(statusText({ cause: overload })), explain(overload)];
   return { ...verdict, cause: described(text, findings, { ...inner, summary: renamed(inner.summary) }) };
 }
@@ -85,6 +84,8 @@ export function heldCause(hold: Hold, found: PollCause | null, nowMs: number): C
     problem(withHold(found && explain(found).summary)),
   );
 }
+
+const FAMILY_NOTE = /; (?:overloaded|serving) on IPv[46](?: and IPv6)?/g;
 
 /** Returns a text such as `; overloaded on IPv4`. */
 function familiesText({ overload, overloadedOn = [] }: Findings): string {

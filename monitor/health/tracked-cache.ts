@@ -171,8 +171,7 @@ export class TrackedCache implements CacheState {
 
   /** Stores a poll, and judges the cache by it unless a better poll outweighs it. Needs `acceptsPolls`. */
   record(poll: ParsedPoll, rules: PollingRules): PollEffect {
-    const { poller, family } = poll;
-    const cache = this.monitored;
+    const [{ poller, family }, cache] = [poll, this.monitored];
     const isShared = rules.isShared && cache.status === 'REPORTED';
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
     const evaluation = this.polls.record(cache, poll, isShared && this.#mayHaveWaited(family));
