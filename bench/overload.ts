@@ -41,21 +41,27 @@ export async function measureOverload(options: OverloadOptions): Promise<void> {
   const { loadPercents, minimumPercent } = options;
   const minimum = { 'health.min.available.percent': minimumPercent };
   const stated = [{}, minimum, { ...recommendedParameters, ...minimum }];
-  const byDefault = (loadPercent: number): BusyCachegroup => ({ loadPercent, parameters: {} });
-  const setups: readonly Setup[] = [
-    {
-      cachegroups: loadPercents.flatMap((loadPercent) =>
-        stated.map((parameters) => ({ loadPercent, parameters })),
-      ),
-      monitorParameters: withoutMinimum,
-    },
-    { cachegroups: SPILL_LOADS.map(byDefault), spills: true },
-    // The default minimum counts the whole CDN, so each load needs a CDN of its own.
-    ...loadPercents.map((loadPercent) => ({ cachegroups: [byDefault(loadPercent)] })),
-  ];
-  const [ofStated = [], spilled = [], ...ofDefaults] = await Promise.all(
-    setups.map((one) => run(one, options)),
+  const spilling = Object.entries({
+    'minimum of 0, as in Go': withoutMinimum,
+    defaults: {},
+    holds: { 'health.hold.max.ms': 300_000 },
+    [`minimum of ${minimumPercent} %`]: minimum,
+  });
+  const runAll = (setups: readonly Setup[]) => Promise.all(setups.map((one) => run(one, options)));
+  const cachegroups = loadPercents.flatMap((loadPercent) =>
+    stated.map((parameters) => ({ loadPercent, parameters })),
   );
+  const [ofStated, ofDefaults, spilled] = await Promise.all([
+    run({ cachegroups, monitorParameters: withoutMinimum }, options),
+    // The default minimum counts the whole CDN, so each load needs a CDN of its own.
+    runAll(loadPercents.map((loadPercent) => ({ cachegroups: [{ loadPercent, parameters: {} }] }))),
+    runAll(
+      spilling.map(([, parameters]) => ({
+        cachegroups: SPILL_LOADS.map((loadPercent) => ({ loadPercent, parameters })),
+        spills: true,
+      })),
+    ),
+  ]);
 
   console.log('Each cell: the share of the demand that is carried, and the most changes of one live cache.');
   console.log(
@@ -79,7 +85,11 @@ export async function measureOverload(options: OverloadOptions): Promise<void> {
       rows.flatMap((row) => row.slice(2)),
     ),
   );
-  console.log(spillLine(spilled));
+  console.log(
+    '\n| a full cachegroup beside one with room | spills | is carried in all |\n| --- | --- | --- |',
+  );
+  for (const [at, [title]] of spilling.entries())
+    console.log(`| ${title} | ${spillCells(spilled[at] ?? [])} |`);
 }
 
 async function run(
@@ -130,11 +140,10 @@ function goalLine(title: string, results: readonly CachegroupTraffic[]): string 
   return `${title}: at least ${percent(lowest)} of what the caches could carry, which ${result} the goal of ${GOAL_PERCENT} %`;
 }
 
-function spillLine([full, neighbour]: readonly CachegroupTraffic[]): string {
+/** Both shares are of the full cachegroup's demand. */
+function spillCells([full, neighbour]: readonly CachegroupTraffic[]): string {
   if (full === undefined || neighbour === undefined)
     throw new Error('the CDN that spills lacks a cachegroup');
-  const spilledBits = neighbour.carriedBits - neighbour.demandBits;
-  const share = spilledBits / full.demandBits;
-  const result = share > 0.01 ? 'spills' : 'DOES NOT spill';
-  return `With the defaults, a full cachegroup ${result}: a neighbour with room carries ${percent(share)} of its demand, and both together ${percent(share + full.carriedBits / full.demandBits)}; alone it could carry ${percent(full.possibleBits / full.demandBits)}`;
+  const share = Math.max(0, neighbour.carriedBits - neighbour.demandBits) / full.demandBits;
+  return `${percent(share)} | ${percent(share + full.carriedBits / full.demandBits)}`;
 }
