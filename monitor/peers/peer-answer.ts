@@ -44,9 +44,10 @@ const MAX_VALUES = 1_000_000;
  * Reads the CrStates of a peer, which may be a Go monitor. Keys are case-insensitive, missing fields are false
  * or empty, and text after the document is ignored.
  *
+ * @param receivedMs in ms since the epoch. Without it, the peer's clock counts as right.
  * @throws Unreadable naming the invalid entry
  */
-export function readPeerAnswer(body: Buffer): PeerAnswer {
+export function readPeerAnswer(body: Buffer, receivedMs?: number): PeerAnswer {
   const isSmall = body.length <= PART_BYTES;
   const object = isSmall
     ? readJsonObject(body.toString(), body)
@@ -68,10 +69,8 @@ export function readPeerAnswer(body: Buffer): PeerAnswer {
     services.set(deliveryServiceId(id), readEntry('deliveryServices', id, serviceEntries[id], read));
   }
   const timeMs = document.raw('timeMs');
-  const stays = readStays(
-    document.raw('stays'),
-    typeof timeMs === 'number' ? clockShiftMs(timeMs, Date.now()) : 0,
-  );
+  const shiftMs = typeof timeMs === 'number' ? clockShiftMs(timeMs, receivedMs ?? timeMs) : 0;
+  const stays = readStays(document.raw('stays'), shiftMs);
   const isOlder = document.raw('hasDefaults') !== true;
   return {
     caches,

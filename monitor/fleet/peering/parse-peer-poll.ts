@@ -16,10 +16,10 @@ export function parsePeerPoll<Name extends string>(
   url: string,
   { endMs, monotonicMs, outcome }: PeerPoll,
 ): PolledPeer<Name> {
-  return { peer, endMs, monotonicMs, outcome: parseOutcome(`id ${peer} url ${url}`, outcome) };
+  return { peer, endMs, monotonicMs, outcome: parseOutcome(`id ${peer} url ${url}`, outcome, endMs) };
 }
 
-function parseOutcome(request: string, outcome: Outcome): PolledPeer<string>['outcome'] {
+function parseOutcome(request: string, outcome: Outcome, endMs: number): PolledPeer<string>['outcome'] {
   if (outcome.kind === 'failure') {
     const { text, status } = outcome.failure;
     const loss = outcome.loss ?? lossOf(outcome.failure);
@@ -28,7 +28,7 @@ function parseOutcome(request: string, outcome: Outcome): PolledPeer<string>['ou
     return status === 503 ? { ...error, isStarting: true } : error;
   }
   try {
-    return { kind: 'answer', answer: readPeerAnswer(outcome.body) };
+    return { kind: 'answer', answer: readPeerAnswer(outcome.body, endMs) };
   } catch (error) {
     return {
       kind: 'error',
