@@ -89,7 +89,7 @@ describe('the shortest way to a monitored CDN works', { skip: missing ?? false }
       'both groups to poll',
       async () => (await ground.run(polled)) === 'london paris',
     );
-    await assert.rejects(release(example.replace('48.9', 'north')), /line 20: latitude of cachegroup/);
+    await assert.rejects(release(example.replace('48.9', 'north')), /line 16: latitude of cachegroup/);
   });
 });
 
