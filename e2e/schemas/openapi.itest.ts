@@ -42,6 +42,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^Overview.(cdnFile$|differingFiles\[|nameProblems\[)|^SnapshotState.(files|endpoints|addresses)/,
   // No snapshot changes the polls.
   /^SnapshotState.trial/,
+  // A Go monitor in a group, which the simulation has.
+  /^Observations.olderMembers/,
   // Traffic Ops 8 does not send it.
   /^SnapshotFetch.stats.tm_path$/,
   // Holds, relapses of a minimum, and outliers.
