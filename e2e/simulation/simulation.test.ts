@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { queryObjects } from 'node:v8';
 import { SETTLING_MS } from './exceptions.ts';
 import { type Fail, Judge } from './judge.ts';
 import { runSeed } from './random-run.ts';
@@ -60,4 +61,14 @@ it('the metrics count the requests and bytes that the network carries between mo
       carried.sort(),
     );
   }
+});
+
+it('a CDN leaves the memory when the next one runs', async () => {
+  const cdnsAfterAnother = async () => {
+    await started(new SimulatedCdn({ groups: { a: { members: 2, cachegroups: { a1: 2 } } } }));
+    return queryObjects(SimulatedCdn);
+  };
+  const first = await cdnsAfterAnother();
+  for (let count = 0; count < 3; count++) await cdnsAfterAnother();
+  assert.ok((await cdnsAfterAnother()) < first + 4);
 });

@@ -72,6 +72,26 @@ class MachineDate extends Date {
   }
 }
 
+const followers = new WeakMap<AbortSignal, AbortController[]>();
+
+function follow(signal: AbortSignal): AbortController[] {
+  const controllers: AbortController[] = [];
+  signal.addEventListener('abort', () => {
+    for (const controller of controllers) controller.abort(signal.reason);
+  });
+  return controllers;
+}
+
+/** Node.js keeps its own combined signals in memory while they have listeners, and with them every ended simulation. */
+function anySignal(signals: readonly AbortSignal[]): AbortSignal {
+  const controller = new AbortController();
+  for (const signal of signals) {
+    if (signal.aborted) controller.abort(signal.reason);
+    else followers.getOrInsertComputed(signal, follow).push(controller);
+  }
+  return controller.signal;
+}
+
 /** It lies before the clock of any machine. */
 const timeOrigin = START_MS - 30 * 86_400_000;
 
@@ -90,6 +110,7 @@ export const timeGlobals = {
     new Timer(() => controller.abort(new DOMException('The operation timed out', 'TimeoutError')), ms);
     return controller.signal;
   },
+  'AbortSignal.any': anySignal,
   'process.threadCpuUsage': (): NodeJS.CpuUsage => ({ user: 0, system: 0 }),
 };
 
