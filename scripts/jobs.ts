@@ -22,6 +22,7 @@ export interface FileOptions {
   readonly limitMs?: number;
   /** Tests whose titles match one of these patterns are left out. */
   readonly without?: readonly string[];
+  readonly nodeFlags?: readonly string[];
 }
 
 const READ_RESULTS_EVERY_MS = 500;
@@ -30,7 +31,7 @@ const READ_RESULTS_EVERY_MS = 500;
 export function testFiles(
   name: string,
   files: readonly string[],
-  { limitMs, without = [] }: FileOptions = {},
+  { limitMs, without = [], nodeFlags = [] }: FileOptions = {},
 ): Job {
   return {
     name,
@@ -51,6 +52,7 @@ export function testFiles(
       };
       using _reading = setInterval(readNewResults, READ_RESULTS_EVERY_MS);
       const args = [
+        ...nodeFlags,
         '--test',
         '--test-isolation=none',
         '--test-global-setup=./scripts/test-setup.ts',

@@ -20,6 +20,17 @@ const upgradeTest = 'e2e/cluster/upgrade.itest.ts';
 /** Simulated time has no timeouts, and the full run takes hours on a slow machine. */
 const SIMULATION_LIMIT_MS = 5 * 3_600_000;
 
+/**
+ * A full garbage collection after the end of a CDN also discards optimized code. These make it rare, which saves a
+ * seventh of the CPU time, for about 1 GB of memory.
+ */
+const SIMULATION_FLAGS = [
+  '--initial-old-space-size=500',
+  '--heap-growing-percent=1000',
+  '--min-semi-space-size=64',
+  '--no-parallel-scavenge',
+];
+
 /** Longer than the timeout of any test. */
 const LONG_LIMIT_MS = 6_000_000;
 
@@ -165,7 +176,10 @@ function longRun(file: string, variables: Readonly<Record<string, string>>): Pha
 
 function simulationJobs(suite: Suite): readonly Job[] {
   return Object.entries(simulations).flatMap(([name, glob]) => {
-    const job = testFiles(name, findFiles(glob, suite), { limitMs: SIMULATION_LIMIT_MS });
+    const job = testFiles(name, findFiles(glob, suite), {
+      limitMs: SIMULATION_LIMIT_MS,
+      nodeFlags: SIMULATION_FLAGS,
+    });
     if (job.files.length === 0) return [];
     return glob === simulations['random CDNs'] && isFullRun
       ? ['1/2', '2/2'].map((SHARE) => withVariables({ SHARE }, job))
