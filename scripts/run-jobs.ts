@@ -5,6 +5,7 @@ import { isFullRun, seed } from '../common/testing/full-run.ts';
 import type { Job } from './jobs.ts';
 import { projectRoot } from './project-files.ts';
 import type { TestResult } from './result-reporter.ts';
+import { ONE_AT_A_TIME, type Room, runWithin } from './room.ts';
 import { isInterrupted, type ProgramOptions } from './run-program.ts';
 
 /** After this long without a finished job, the running ones are listed. */
@@ -44,12 +45,8 @@ function elapsed(): string {
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 }
 
-/** Runs `concurrency` jobs at a time, after those that must run alone. */
-export async function runJobs(
-  jobs: readonly Job[],
-  concurrency: number,
-  options: ProgramOptions,
-): Promise<JobRun[]> {
+/** Starts each job when there is room for it, after those that must run alone. */
+export async function runJobs(jobs: readonly Job[], room: Room, options: ProgramOptions): Promise<JobRun[]> {
   const runs: JobRun[] = [];
   const running = new Set<Job>();
   let tests = 0;
@@ -59,24 +56,21 @@ export async function runJobs(
       print(`${tests} tests done; running ${[...running].map(({ name }) => name).join(', ')}`);
   }, QUIET_MS);
 
-  const work = async (waiting: Iterable<Job>): Promise<void> => {
-    for (const job of waiting) {
-      running.add(job);
-      const run = await runJob(job, options, () => tests++);
-      if (isInterrupted()) return;
-      running.delete(job);
-      runs.push(run);
-      const sign = having(run.results, 'failed').length > 0 ? '✖' : '✔';
-      print(`${sign} ${job.name}: ${countsOf(run.results)} in ${run.seconds.toFixed(1)} s`);
-      quiet.refresh();
-    }
+  const work = async (job: Job): Promise<void> => {
+    running.add(job);
+    const run = await runJob(job, options, () => tests++);
+    if (isInterrupted()) return;
+    running.delete(job);
+    runs.push(run);
+    const sign = having(run.results, 'failed').length > 0 ? '✖' : '✔';
+    print(`${sign} ${job.name}: ${countsOf(run.results)} in ${run.seconds.toFixed(1)} s`);
+    quiet.refresh();
   };
   const { alone = [], together = [] } = Object.groupBy(jobs, (job) =>
     runsAlone(job) ? 'alone' : 'together',
   );
-  await work(alone);
-  const shared = together.values();
-  await Promise.all(Array.from({ length: concurrency }, () => work(shared)));
+  await runWithin(ONE_AT_A_TIME, alone, work);
+  await runWithin(room, together, work);
   return runs;
 }
 

@@ -10,13 +10,11 @@ import type { SharedControlPlane } from '../e2e/api/shared-control-plane.ts';
 import { printMissingPackages } from './debian-packages.ts';
 import { namedFile, phases } from './phases.ts';
 import { projectRoot } from './project-files.ts';
+import { ON_ALL_PROCESSORS, ONE_AT_A_TIME } from './room.ts';
 import { countsOf, describeFailure, having, type JobRun, runJobs } from './run-jobs.ts';
 import { endProgramsOnInterrupt, isInterrupted, type ProgramOptions } from './run-program.ts';
 import type { Suite } from './suites.ts';
 import { describePlan } from './test-plan.ts';
-
-/** Many tests wait most of their time. */
-const JOBS_PER_PROCESSOR = 2;
 
 /**
  * Gives failed jobs that start programs a second run, one at a time, which replaces their first. They run whole,
@@ -30,7 +28,7 @@ async function repeatFailed(runs: readonly JobRun[], options: ProgramOptions): P
   console.log('\n=== repeating the failed files that start programs');
   const repeated = await runJobs(
     failed.map(({ job }) => job),
-    1,
+    ONE_AT_A_TIME,
     options,
   );
   return runs.map((first) => repeated.find(({ job }) => job === first.job) ?? first);
@@ -128,8 +126,8 @@ async function main(args: readonly string[]): Promise<number> {
   };
   try {
     const isOnRequest = chosen.some((phase) => phase.isOnRequest);
-    const concurrency = isOnRequest ? 1 : os.availableParallelism() * JOBS_PER_PROCESSOR;
-    const first = await runJobs(jobs, concurrency, { environment, isShown: isOnRequest });
+    const room = isOnRequest ? ONE_AT_A_TIME : ON_ALL_PROCESSORS;
+    const first = await runJobs(jobs, room, { environment, isShown: isOnRequest });
     if (files.length === 0 && !isInterrupted()) writeTimings(first, timings, suite);
     const final = await repeatFailed(first, { environment });
     // The summary of an interrupted run would look like a pass.
