@@ -66,7 +66,7 @@ it('the metrics count the requests and bytes that the network carries between mo
 it('a CDN leaves the memory when the next one runs', async () => {
   const cdnsAfterAnother = async () => {
     await started(new SimulatedCdn({ groups: { a: { members: 2, cachegroups: { a1: 2 } } } }));
-    return queryObjects(SimulatedCdn);
+    return queryObjects(SimulatedCdn, { format: 'count' });
   };
   const first = await cdnsAfterAnother();
   for (let count = 0; count < 3; count++) await cdnsAfterAnother();
