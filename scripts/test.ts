@@ -6,13 +6,13 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { isFullRun, seed } from '../common/testing/full-run.ts';
-import type { SharedControlPlane } from '../e2e/api/shared-control-plane.ts';
 import { printMissingPackages } from './debian-packages.ts';
 import { namedFile, phases } from './phases.ts';
 import { projectRoot } from './project-files.ts';
 import { ON_ALL_PROCESSORS, ONE_AT_A_TIME } from './room.ts';
 import { countsOf, describeFailure, having, type JobRun, runJobs } from './run-jobs.ts';
 import { endProgramsOnInterrupt, isInterrupted, type ProgramOptions } from './run-program.ts';
+import { withSharedServer } from './shared-server.ts';
 import type { Suite } from './suites.ts';
 import { describePlan } from './test-plan.ts';
 
@@ -68,12 +68,6 @@ function writeTimings(runs: readonly JobRun[], file: string, suite: Suite): void
   );
 }
 
-/** Its modules take seconds to load, and most runs do not need them. */
-async function startApiServer(): Promise<SharedControlPlane> {
-  const { startSharedControlPlane } = await import('../e2e/api/shared-control-plane.ts');
-  return startSharedControlPlane();
-}
-
 /** Builds the programs for `programFile`. Not into `dist`, which may be in use. */
 async function buildPrograms(folder: string): Promise<string> {
   const { build } = await import('./build/build.ts');
@@ -105,18 +99,18 @@ async function main(args: readonly string[]): Promise<number> {
     ...files.map((file) => ({ name: 'file', about: file, jobs: [namedFile(file)] })),
   ].filter(({ jobs }) => jobs.length > 0);
   console.log(describePlan(suite, parts));
-  const jobs = parts.flatMap((part) => part.jobs);
+  const jobs = withSharedServer(
+    parts.flatMap((part) => part.jobs),
+    parts.flatMap((part) => (part.name === 'api' || part.name === 'chart' ? part.jobs : [])),
+  );
   using scratch = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tm-timings-'));
   const timings = path.join(scratch.path, 'times');
   // Kubernetes and Helm then collect garbage less often, which saves a quarter of their CPU time.
   process.env['GOGC'] ??= '400';
   const startsPrograms = jobs.some((job) => job.startsPrograms);
   const built = startsPrograms ? await buildPrograms(path.join(scratch.path, 'build')) : undefined;
-  const needsApiServer = parts.some(({ name }) => name === 'api' || name === 'chart');
-  const server = needsApiServer ? await startApiServer() : null;
   const environment = {
     ...process.env,
-    ...server?.environment,
     // A retry gets the same cases, so that it cannot hide a counterexample.
     SEED: String(seed),
     TEST_TIMINGS: timings,
@@ -124,17 +118,13 @@ async function main(args: readonly string[]): Promise<number> {
     // Tests start hundreds of programs. With this they compile the same sources once.
     NODE_COMPILE_CACHE: path.join(scratch.path, 'compiled'),
   };
-  try {
-    const isOnRequest = chosen.some((phase) => phase.isOnRequest);
-    const room = isOnRequest ? ONE_AT_A_TIME : ON_ALL_PROCESSORS;
-    const first = await runJobs(jobs, room, { environment, isShown: isOnRequest });
-    if (files.length === 0 && !isInterrupted()) writeTimings(first, timings, suite);
-    const final = await repeatFailed(first, { environment });
-    // The summary of an interrupted run would look like a pass.
-    return isInterrupted() ? 1 : report(first, final);
-  } finally {
-    await server?.stop();
-  }
+  const isOnRequest = chosen.some((phase) => phase.isOnRequest);
+  const room = isOnRequest ? ONE_AT_A_TIME : ON_ALL_PROCESSORS;
+  const first = await runJobs(jobs, room, { environment, isShown: isOnRequest });
+  if (files.length === 0 && !isInterrupted()) writeTimings(first, timings, suite);
+  const final = await repeatFailed(first, { environment });
+  // The summary of an interrupted run would look like a pass.
+  return isInterrupted() ? 1 : report(first, final);
 }
 
 endProgramsOnInterrupt();
