@@ -34,7 +34,7 @@ export async function measureHistory(cdn: string, names: readonly string[], file
       const isAvailable = failure === null;
       const cause = parseStatusText(`REPORTED - ${failure ?? 'available'}`);
       cache.isAvailable = isAvailable;
-      cache.agreed = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause };
+      cache.decided = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause };
       cache.isDisputed = !isAvailable;
       cache.markChange({ timeMs, isLonger: false });
       history?.cacheChanged(cache, [], timeMs);

@@ -22,9 +22,11 @@ import { CdnHistory } from './history/cdn-history.ts';
 import { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { MonitorNews } from './history/recording/monitor-news.ts';
 import type { CombinedStates } from './peers/combined-states.ts';
+import type { Decider } from './peers/decider.ts';
 import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
 import type { OlderPeers } from './peers/older-peers.ts';
+import { PeerRule } from './peers/peer-rule.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
 import type { FollowedNames } from './pipeline/followed-names.ts';
 import { HoldFile } from './pipeline/hold-file.ts';
@@ -72,6 +74,7 @@ export class Monitoring implements MonitorParts {
   readonly states: CacheStates;
   readonly peering: Peering;
   readonly olderPeers: OlderPeers;
+  readonly decider: Decider;
   readonly combined: CombinedStates;
   readonly protectionLoop: ProtectionLoop;
   readonly history = new CdnHistory();
@@ -121,7 +124,7 @@ export class Monitoring implements MonitorParts {
     });
     this.states = new CacheStates(
       onEvent,
-      (state, timeMs) => this.combined.localChanged(state, timeMs),
+      (state, timeMs) => this.decider.localChanged(state, timeMs),
       () => this.#gate.update(),
       () => this.peering.waitingReason() === null && (this.distributed?.hasAskedGroups ?? true),
       (cache) => this.peering.states.opinions(cache).some(({ cause }) => findingsOf(cause).needs === 'rates'),
@@ -146,6 +149,7 @@ export class Monitoring implements MonitorParts {
       this.olderPeers,
     );
     this.distributed = settings().monitor.distributedPolling ? this.#newDistributed(ownReport) : null;
+    this.decider = this.distributed?.verdicts ?? new PeerRule(this.peering.states, this.combined, onEvent);
     this.causes = new CauseRecorder({
       own: { name: self, startedMs, version, site: settings().monitor.site?.name ?? '' },
       add: (change) => this.history.log.add(change),
@@ -340,7 +344,7 @@ export class Monitoring implements MonitorParts {
     this.#applied = { snapshot, caches };
     if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
     this.causes.reviewOwnership(nowMs);
-    const isShared = this.distributed?.review != null;
+    const { isShared } = this.decider;
     const newNames = this.snapshots.applying(plan);
     this.states.apply({ ...health, isShared, newNames, polledElsewhere: this.#polledElsewhere }, nowMs);
     this.peering.apply(peers);
@@ -349,7 +353,7 @@ export class Monitoring implements MonitorParts {
     const warnings = this.#applyPolls(caches, targets);
     this.extraPolls.apply(caches);
     // This recounts the delivery services, so the statistics must have their config by now.
-    this.combined.apply(this.states.sorted, health.deliveryServices, settings.healthProtocol, nowMs);
+    this.decider.apply(this.states.sorted, health.deliveryServices, settings.healthProtocol, nowMs);
     this.#gate.update();
     return warnings;
   }

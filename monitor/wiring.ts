@@ -13,6 +13,7 @@ import { USUAL_PACE } from './fleet/verdicts/pace.ts';
 import type { CdnHistory } from './history/cdn-history.ts';
 import type { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { CombinedStates } from './peers/combined-states.ts';
+import type { Decider } from './peers/decider.ts';
 import { OlderPeers } from './peers/older-peers.ts';
 import { PollProcessor } from './pipeline/poll-processor.ts';
 import { StatDemand } from './pipeline/stat-demand.ts';
@@ -21,6 +22,7 @@ import { SwitchedServices } from './stats/switched-services.ts';
 interface Parts extends MonitorParts {
   readonly self: MonitorName;
   readonly distributed: DistributedMode | null;
+  readonly decider: Decider;
   readonly history: CdnHistory;
   readonly causes: CauseRecorder;
   readonly applied: Pick<Plan, 'caches'> | null;
@@ -34,7 +36,7 @@ export const newPolling = (context: MonitorContext, parts: Parts): PollProcessor
     seed: context.self,
     states: parts.states,
     statistics: parts.statistics,
-    review: parts.distributed?.review ?? null,
+    decider: parts.decider,
     notifyPeers: () => parts.notifyPeers(),
     onError: (message) => context.onError('poll', message),
     onWarning: (message) => context.logs.for('config').warning(message),
@@ -91,13 +93,13 @@ export const newExtraPolls = (context: MonitorContext, parts: Parts): ExtraPolls
     gzip: parts.polling.gzip,
     stalls: parts.stalls,
     cutOffReason: () => parts.distributed?.cutOffReason ?? null,
-    pathTo: (cache) => parts.distributed?.review?.pathTo(cache),
+    pathTo: (cache) => parts.decider.pathTo(cache),
     cacheNamed: (cache) => parts.states.get(cache)?.monitored,
   });
 
 export function newPeering(context: MonitorContext, parts: Parts): Peering {
   const flagsOf = (cache: CacheName): string => {
-    const { isAvailable, ipv4Available, ipv6Available } = parts.combined.get(cache)?.agreed ?? {};
+    const { isAvailable, ipv4Available, ipv6Available } = parts.combined.get(cache)?.decided ?? {};
     return `${isAvailable} ${ipv4Available} ${ipv6Available}`;
   };
   return new Peering({
@@ -108,7 +110,7 @@ export function newPeering(context: MonitorContext, parts: Parts): Peering {
     onChange: (change, timeMs) => {
       const caches = parts.distributed === null ? [] : change.caches;
       const before = caches.map(flagsOf);
-      parts.combined.peersChanged(change, timeMs);
+      parts.decider.peersChanged(change, timeMs);
       // Older groups may poll any member for the verdicts of the whole group.
       if (caches.some((cache, index) => flagsOf(cache) !== before[index])) parts.notifyPeers();
     },
@@ -137,13 +139,11 @@ export const newOlderPeers = ({ logs }: MonitorContext, parts: Parts): OlderPeer
     log: logs.for('config'),
   });
 
-export function newCombinedStates({ settings, onEvent }: MonitorContext, parts: Parts): CombinedStates {
+export function newCombinedStates({ onEvent }: MonitorContext, parts: Parts): CombinedStates {
   const hasStatPolls = (): boolean => parts.applied?.caches.settings.statPolling === true;
   const { states, statistics, peering, history } = parts;
   return new CombinedStates({
-    peers: peering.states,
     deliveryServices: new SwitchedServices(statistics.services, onEvent, hasStatPolls),
-    isDistributed: settings().monitor.distributedPolling,
     onEvent,
     onChange: (cache, timeMs) => history.cacheChanged(cache, peering.states.available, timeMs),
     endHold: (cache, timeMs) => states.endHold(cache, 'overload', timeMs),

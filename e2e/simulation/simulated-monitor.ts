@@ -132,7 +132,7 @@ export class SimulatedMonitor implements WorldMonitor {
   }
 
   verdictOn(cache: CacheName): Verdict {
-    return this.monitoring.combined.get(cache)?.verdict ?? DOWN;
+    return this.monitoring.combined.get(cache)?.served ?? DOWN;
   }
 
   polls(cache: CacheName): boolean {
@@ -145,8 +145,8 @@ export class SimulatedMonitor implements WorldMonitor {
     const told = this.#told;
     if (revision === told.revision || onVerdict === null) return;
     told.revision = revision;
-    for (const { monitored, isAvailable, agreed } of sorted) {
-      if (agreed === null || told.isAvailable.get(monitored.name) === isAvailable) continue;
+    for (const { monitored, isAvailable, decided } of sorted) {
+      if (decided === null || told.isAvailable.get(monitored.name) === isAvailable) continue;
       told.isAvailable.set(monitored.name, isAvailable);
       onVerdict(this, monitored.name, isAvailable);
     }

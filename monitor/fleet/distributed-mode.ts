@@ -6,8 +6,8 @@ import type { ReachMatrix } from '../api/map-routes.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
+import { PeerRule } from '../peers/peer-rule.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
-import type { PollReview } from '../pipeline/poll-review.ts';
 import type { Assignment } from './assignment/offers.ts';
 import { AssignmentSources } from './assignment/sources.ts';
 import { OlderMonitors } from './compat/older-monitors.ts';
@@ -48,8 +48,6 @@ export class DistributedMode implements GroupNews {
   readonly verdicts: VerdictLoop;
   readonly reports: ReportExchange;
   readonly peering: GroupPeering;
-  /** Null on a developer's monitor: its few caches may all be down, so its failed polls always count. */
-  readonly review: PollReview | null;
   /** The exchange of statistics, or null on a developer's monitor. */
   readonly exchange: StatisticsExchange | null;
   readonly values: ValuesExchange;
@@ -72,12 +70,11 @@ export class DistributedMode implements GroupNews {
     const { states, combined, snapshots } = parts;
     const log = context.logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
-    const verdicts = this.#newVerdicts();
+    const verdicts = this.#newVerdicts(!isDeveloperMonitor);
     const older = new OlderMonitors({ verdicts, snapshots, isDeveloperMonitor });
     this.#log = log;
     this.#older = older;
     this.verdicts = verdicts;
-    this.review = isDeveloperMonitor ? null : verdicts;
     this.reports = new ReportExchange({
       key: randomBytes(12).toString('base64url'),
       verdicts,
@@ -300,17 +297,16 @@ export class DistributedMode implements GroupNews {
     return cachegroup === undefined ? [] : (this.ownership.responsibility?.groupsOf(cachegroup) ?? []);
   }
 
-  #newVerdicts(): VerdictLoop {
-    const { states, stalls } = this.#parts;
+  #newVerdicts(isShared: boolean): VerdictLoop {
+    const { states, stalls, combined, peering } = this.#parts;
     const redistribute = (): void => {
       this.ownership.distribute(Date.now());
       this.#ownershipChanged();
     };
     const findActors = (): Actors => {
-      const { combined, polling, extraPolls } = this.#parts;
+      const { polling, extraPolls } = this.#parts;
       return {
         ...this.#context,
-        combined,
         polling,
         extraPolls,
         redistribute,
@@ -318,7 +314,15 @@ export class DistributedMode implements GroupNews {
         log: this.#log,
       };
     };
-    return new VerdictLoop({ machine: new StateMachine(this.#context.self), states, stalls, findActors });
+    const rule = new PeerRule(peering.states, combined, this.#context.onEvent);
+    return new VerdictLoop({
+      machine: new StateMachine(this.#context.self),
+      rule,
+      isShared,
+      states,
+      stalls,
+      findActors,
+    });
   }
 
   #newPeering(isDeveloperMonitor: boolean): GroupPeering {

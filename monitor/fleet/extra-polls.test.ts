@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { PathTime } from '../../common/path-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { CacheFarm } from '../../sim/cache-farm.ts';
 import type { CacheState } from '../../sim/simulated-cache.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { CacheConnection } from '../poll/cache-connection.ts';
-import { PathTime } from '../poll/path-time.ts';
 import { secondOpinionReply } from '../serve/fleet/second-opinion.ts';
 import { parseQuery } from '../serve/http/url.ts';
 import {

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { PathTime } from '../../common/path-time.ts';
 import { hasMoved } from '../../common/snapshot/cache-identity.ts';
 import { usesNetwork } from '../../common/snapshot/cache-probes.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
@@ -19,7 +20,6 @@ import {
 import { StepChecks } from '../pipeline/step-checks.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import type { FetchOutcome } from '../poll/fetch-outcome.ts';
-import type { PathTime } from '../poll/path-time.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { answerFor } from './compat/opinion-answer.ts';
 import { FAMILIES } from './verdicts/families.ts';

@@ -1,16 +1,19 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { keepOnly } from '../../common/maps.ts';
+import { PathTime } from '../../common/path-time.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../common/time.ts';
+import type { ReceivedVerdict } from '../health/cache-inputs.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
-import type { CombinedStates } from '../peers/combined-states.ts';
+import type { Response } from '../health/response.ts';
+import type { Decider } from '../peers/decider.ts';
+import type { PeerRule } from '../peers/peer-rule.ts';
+import type { PeerChange } from '../peers/peer-states.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
-import type { PollReview, Response } from '../pipeline/poll-review.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
-import { PathTime } from '../poll/path-time.ts';
 import type { ExtraPolls } from './extra-polls.ts';
 import type { GroupPeering } from './peering/group-peering.ts';
 import type { VerdictsPlan } from './plans/verdicts-plan.ts';
@@ -23,7 +26,6 @@ import type { StateMachine } from './verdicts/state-machine.ts';
 
 /** The parts of the monitor that carry out the effects. */
 export interface Actors {
-  readonly combined: Pick<CombinedStates, 'inBatch'>;
   readonly polling: Pick<PollProcessor, 'pollSoon'>;
   readonly extraPolls: Pick<ExtraPolls, 'send'>;
   readonly groups: Pick<GroupPeering, 'pollEarly'>;
@@ -35,6 +37,9 @@ export interface Actors {
 
 export interface VerdictLoopOptions {
   readonly machine: StateMachine;
+  readonly rule: PeerRule;
+  /** False on a developer's monitor: its few caches may all be down, so its failed polls always count. */
+  readonly isShared: boolean;
   readonly states: Pick<
     CacheStates,
     'get' | 'sorted' | 'isLocalComplete' | 'takeChanges' | 'receive' | 'renew'
@@ -56,16 +61,32 @@ const copyOf = ({ monitored, phase, verdict, decided, hold }: CacheState): Local
 });
 
 /** Gives the state machine its inputs and the time, and carries out its effects. */
-export class VerdictLoop implements Verdicts, PollReview {
+export class VerdictLoop implements Verdicts, Decider {
+  readonly isShared: boolean;
   readonly known: Verdicts['known'];
   readonly #options: VerdictLoopOptions;
   /** The pollers write into these, so the state machine does not have them. */
   readonly #pathTimes = new Map<CachegroupName, PathTime>();
   #found: Actors | undefined;
+  #batch: Set<CacheName> | null = null;
 
   constructor(options: VerdictLoopOptions) {
     this.#options = options;
     this.known = options.machine.known;
+    this.isShared = options.isShared;
+  }
+
+  apply(...plan: Parameters<Decider['apply']>): void {
+    this.#options.rule.decideOnAll(...plan);
+  }
+
+  localChanged(state: CacheState, timeMs: number): void {
+    if (this.#batch === null) this.#options.rule.localChanged(state, timeMs);
+    else this.#batch.add(state.monitored.name);
+  }
+
+  peersChanged(change: PeerChange, timeMs: number): void {
+    this.#options.rule.peersChanged(change, timeMs);
   }
 
   /** Call it once `CacheStates` has applied the same plan. */
@@ -90,19 +111,20 @@ export class VerdictLoop implements Verdicts, PollReview {
   }
 
   retried(cache: CacheName, family: Family): void {
-    if (this.#options.states.get(cache)?.toleratesFailure(family) === false) this.#retry({ cache, family });
+    if (this.isShared && this.#options.states.get(cache)?.toleratesFailure(family) === false)
+      this.#retry({ cache, family });
   }
 
   polled(parsed: ParsedPoll, response: Response): void {
     const { caches, config } = this.known;
     const state = this.#options.states.get(parsed.cache);
-    if (state === undefined) return;
+    if (state === undefined || !this.isShared) return;
     const previous = caches.find(parsed.cache, parsed.family)?.own?.verdict ?? null;
     this.run({ kind: 'polled', poll: scheduledPoll(state, parsed, response, previous, config) });
   }
 
   measured(cache: CacheName): void {
-    this.run({ kind: 'measured', cache });
+    if (this.isShared) this.run({ kind: 'measured', cache });
   }
 
   pathTo(cache: CacheName): PathTime | undefined {
@@ -114,8 +136,8 @@ export class VerdictLoop implements Verdicts, PollReview {
     return this.#pathTimes.getOrInsertComputed(cachegroup, () => new PathTime(toOwnerMs));
   }
 
-  isDead(cache: CacheName): boolean {
-    return !this.known.caches.restsOnAnswer(cache);
+  answersAny(cache: CacheName): boolean {
+    return this.isShared && this.known.caches.restsOnAnswer(cache);
   }
 
   get #actors(): Actors {
@@ -141,14 +163,25 @@ export class VerdictLoop implements Verdicts, PollReview {
     }
   }
 
+  /** The minimums see all these verdicts together. */
+  #publish(verdicts: ReadonlyMap<CacheName, ReceivedVerdict>): void {
+    const { states, rule } = this.#options;
+    const names = new Set<CacheName>();
+    this.#batch = names;
+    try {
+      for (const [cache, verdict] of verdicts) if (states.receive(cache, verdict)) this.#actors.notifyPeers();
+    } finally {
+      this.#batch = null;
+      rule.decideOn([...names], Date.now());
+    }
+  }
+
   #carryOut(effect: Effect): unknown {
     const { states } = this.#options;
-    const { combined, polling, extraPolls, groups, log, redistribute, notifyPeers } = this.#actors;
+    const { polling, extraPolls, groups, log, redistribute, notifyPeers } = this.#actors;
     switch (effect.kind) {
       case 'publish':
-        return combined.inBatch(() => {
-          for (const [cache, verdict] of effect.verdicts) if (states.receive(cache, verdict)) notifyPeers();
-        }, Date.now());
+        return this.#publish(effect.verdicts);
       case 'renew':
         return states.renew(effect.times, effect);
       case 'poll-soon':

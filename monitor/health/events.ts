@@ -3,7 +3,7 @@ import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { Cause } from './cause.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { statusText } from './status-text.ts';
-import type { Verdict } from './verdict.ts';
+import { DOWN, type Verdict } from './verdict.ts';
 
 export type EventType = CacheEventType | 'DELIVERYSERVICE' | 'PEER' | 'DISTRIBUTED_PEER';
 export type CacheEventType = 'EDGE' | 'MID' | 'INVALIDCACHETYPE';
@@ -76,6 +76,25 @@ export function pollEvent(
     timeMs: endMs,
     description: `Protocol (${protocol}) ${statusText(verdict)} (${poller}) `,
     cause: verdict.cause,
+    name: monitored.name,
+    type: eventTypeOf(monitored.type),
+    isAvailable,
+    ipv4Available,
+    ipv6Available,
+  };
+}
+
+/** Builds the event for a change that no poll has caused. */
+export function cacheEvent(
+  monitored: MonitoredCache,
+  verdict: Verdict | null,
+  cause: Cause | string,
+  timeMs: number,
+): AvailabilityEvent {
+  const { isAvailable, ipv4Available, ipv6Available } = verdict ?? DOWN;
+  return {
+    timeMs,
+    ...(typeof cause === 'string' ? { description: cause } : { description: statusText({ cause }), cause }),
     name: monitored.name,
     type: eventTypeOf(monitored.type),
     isAvailable,

@@ -358,10 +358,11 @@ const namesOf = (caches: Caches) => ({ has: (name: string) => caches.get(cacheNa
 
 const uptimeOf = (kind: ChangeKind): Uptime => (kind === 'down' || kind === 'out' ? kind : 'up');
 
-const isLastKnown = ({ verdict }: CombinedCache): boolean => findingsOf(verdict?.cause).isLastState === true;
+const isLastKnown = ({ served: verdict }: CombinedCache): boolean =>
+  findingsOf(verdict?.cause).isLastState === true;
 
 /** Returns null if the cache has no verdict. */
-function kindOf({ verdict, monitored, state, kept }: CombinedCache): ChangeKind | null {
+function kindOf({ served: verdict, monitored, state, kept }: CombinedCache): ChangeKind | null {
   if (verdict === null) return null;
   if (kept !== null) return 'kept';
   if (verdict.isAvailable) return upFromOf(state) === null ? 'up' : 'path-lost';

@@ -22,7 +22,7 @@ export const MAX_DETAILS = 20;
 export type Reason = Pick<Change, 'reason' | 'cause'>;
 
 /** A verdict that peers have overridden still carries the local reason, so that text is replaced. */
-export function reasonOf({ verdict, isAvailable, state, kept }: CombinedCache): Reason {
+export function reasonOf({ served: verdict, isAvailable, state, kept }: CombinedCache): Reason {
   const isPeersVerdict = isAvailable && kept === null && state.verdict?.isAvailable !== true;
   if (isPeersVerdict) return { reason: 'a peer sees it available' };
   return { reason: statusText(verdict), cause: explain(verdict?.cause) };

@@ -157,7 +157,7 @@ function worst(earlier: CdnPoint, later: CdnPoint): CdnPoint {
 }
 
 /** Returns the worst state since `sinceMs`, so that a short outage between two points is visible. */
-function stateSince({ verdict, since }: CombinedCache, sinceMs: number): number {
+function stateSince({ served: verdict, since }: CombinedCache, sinceMs: number): number {
   if (verdict === null) return NO_VERDICT;
   const hasRecovered = since !== null && !since.isLonger && since.timeMs > sinceMs;
   return verdict.isAvailable && !hasRecovered ? AVAILABLE : UNAVAILABLE;

@@ -1,5 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { HealthProtocol } from '../config/settings.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { despiteOverload, hasSameFamilies, isOverload, isUnmeasured } from '../health/overload.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
 import type { PeerVerdict } from './peer-answer.ts';
 import type { PeerState } from './peer-states.ts';
@@ -29,6 +31,39 @@ export function combine(
   const combined =
     protocol === 'optimistic' ? optimistic(known, opinions) : pessimistic(known, opinions, reporterOf);
   return sameVerdict(known, combined) ? local : combined;
+}
+
+/** A decided verdict, and what a minimum may make of it. */
+export interface Decided {
+  /** Null if no monitor has polled the cache yet. */
+  readonly verdict: Verdict | null;
+  /** The verdict if overloads did not count. Null unless the cache is merely overloaded, and has a minimum. */
+  readonly despiteOverload: Verdict | null;
+}
+
+/** Adds `despiteOverload` to a verdict that `combine` has made of `local` and `opinions`. */
+export function withOverloads(
+  monitored: MonitoredCache,
+  verdict: Verdict | null,
+  local = verdict,
+  opinions: readonly PeerVerdict[] = [],
+  protocol: HealthProtocol = 'optimistic',
+): Decided {
+  const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};
+  const plain = { verdict, despiteOverload: null };
+  // A drained cache may still have a hold as its cause, which would keep it available.
+  if (minPercent + cdnMinPercent === 0 || monitored.status !== 'REPORTED' || verdict === null) return plain;
+  const overloaded = [local, ...opinions].find((one) => one !== null && isOverload(one.cause));
+  if (overloaded == null) return plain;
+  const lenient = opinions.map((one) => despiteOverload(one, monitored));
+  const combined = combine(local && despiteOverload(local, monitored), lenient, protocol);
+  // An overload that an optimistic peer overrides changes nothing, so it must not count against the minimum.
+  if (!combined?.isAvailable || hasSameFamilies(combined, verdict)) return plain;
+  const kept = { ...combined, cause: overloaded.cause };
+  // A good payload over one IP family measures the whole cache. Otherwise exporters that listen only on IPv4
+  // would keep a minimum in force for ever.
+  const isMeasured = verdict.isAvailable && isUnmeasured(kept.cause);
+  return isMeasured ? { verdict: kept, despiteOverload: null } : { verdict, despiteOverload: kept };
 }
 
 /** Gives a verdict of distributed mode the cause that `combine` gives when peers override the local one. */

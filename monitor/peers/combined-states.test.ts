@@ -12,6 +12,7 @@ import { configOf, failedPoll, goodPoll, monitoredCache, serviceIds } from '../h
 import { combine } from './combine.ts';
 import { CombinedStates } from './combined-states.ts';
 import type { PeerVerdict } from './peer-answer.ts';
+import { PeerRule } from './peer-rule.ts';
 import { PEERS, PeerStates, type PolledPeer } from './peer-states.ts';
 import { answered, answerOf, failed } from './testing/answers.ts';
 
@@ -23,18 +24,19 @@ class TestMonitor {
   readonly peers: PeerStates<string>;
   readonly local: CacheStates;
   readonly combined: CombinedStates;
+  readonly rule: PeerRule;
 
   constructor(isDistributed = false) {
     const onEvent = (event: AvailabilityEvent): void => void this.events.push(event);
     this.peers = new PeerStates(PEERS, onEvent);
     this.combined = new CombinedStates({
-      peers: this.peers,
       deliveryServices: new DeliveryServiceStates(onEvent),
-      isDistributed,
       onEvent,
       onChange: ({ isDisputed }) => this.disputes.push(isDisputed),
     });
-    this.local = new CacheStates(onEvent, (state, timeMs) => this.combined.localChanged(state, timeMs));
+    this.rule = new PeerRule(this.peers, this.combined, onEvent);
+    if (isDistributed) this.rule.apply = this.rule.decideOnAll;
+    this.local = new CacheStates(onEvent, (state, timeMs) => this.rule.localChanged(state, timeMs));
   }
 
   apply(
@@ -45,15 +47,15 @@ class TestMonitor {
     const config = configOf(monitoredCaches, { deliveryServices: serviceIds('demo') });
     this.peers.apply(names, 5000);
     this.local.apply(config, 0);
-    this.combined.apply(this.local.sorted, config.deliveryServices, protocol, 0);
+    this.rule.apply(this.local.sorted, config.deliveryServices, protocol, 0);
   }
 
   peer(result: PolledPeer<string>): void {
-    this.combined.peersChanged(this.peers.record(result), result.endMs);
+    this.rule.peersChanged(this.peers.record(result), result.endMs);
   }
 
   flags(name = 'edge-1'): string {
-    const { isAvailable, ipv4Available, ipv6Available } = this.combined.get(cacheName(name))?.verdict ?? {};
+    const { isAvailable, ipv4Available, ipv6Available } = this.combined.get(cacheName(name))?.served ?? {};
     return `${isAvailable ? 'up' : 'down'}${ipv4Available ? ' 4' : ''}${ipv6Available ? ' 6' : ''}`;
   }
 
@@ -90,7 +92,7 @@ describe('a cache that fails here', () => {
     monitor.peer(answered('tm-c', answerOf({ 'edge-1': 'up 4' })));
     monitor.local.record(failedPoll({}, 'another reason'));
     assert.deepEqual(monitor.overrides(), []);
-    const { verdict } = monitor.combined.get(cacheName('edge-1')) ?? {};
+    const { served: verdict } = monitor.combined.get(cacheName('edge-1')) ?? {};
     assert.match(statusText(verdict), /another reason/, 'the text is the local one');
     monitor.local.record(goodPoll());
     assert.deepEqual(monitor.overrides(), ['edge-1: cleared; healthy locally']);
@@ -126,7 +128,7 @@ describe('a cache that fails here', () => {
   it('goes down when its peers are gone, by failure, age or config', () => {
     const gone: readonly ((monitor: TestMonitor) => void)[] = [
       (monitor) => monitor.peer(failed('tm-b')),
-      (monitor) => monitor.combined.peersChanged(monitor.peers.expire(5000, 5000), 5000),
+      (monitor) => monitor.rule.peersChanged(monitor.peers.expire(5000, 5000), 5000),
       (monitor) => monitor.apply([edge('edge-1'), edge('edge-2')], ['tm-c']),
     ];
     for (const leave of gone) {
@@ -159,7 +161,7 @@ describe('the `since` of a cache', () => {
     monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
     monitor.local.record(failedPoll({ endMs: 3000 }));
     assert.equal(since(monitor)?.isLonger, true, 'a peer keeps it up');
-    monitor.combined.peersChanged(monitor.peers.expire(5000, 5000), 5000);
+    monitor.rule.peersChanged(monitor.peers.expire(5000, 5000), 5000);
     assert.deepEqual(since(monitor), { timeMs: 5000, isLonger: false });
     monitor.local.record(failedPoll({ endMs: 6000 }, 'another reason'));
     assert.equal(since(monitor)?.timeMs, 5000);
@@ -227,7 +229,7 @@ describe('the pessimistic protocol', () => {
 
   it('gives the current reason of the peer that sees the cache down', () => {
     const monitor = withPeer('pessimistic');
-    const status = (): string | undefined => statusText(monitor.combined.get(cacheName('edge-1'))?.verdict);
+    const status = (): string | undefined => statusText(monitor.combined.get(cacheName('edge-1'))?.served);
     for (const reason of ['loadavg too high', 'connection refused']) {
       monitor.peer(answered('tm-c', answerOf({ 'edge-1': `down: REPORTED - ${reason}` })));
       assert.equal(status(), `REPORTED - ${reason}; reported by tm-c`);
@@ -323,7 +325,7 @@ it('after any history, the combined states are the same as if computed from scra
         for (const state of monitor.local.sorted) {
           const { name, status } = state.monitored;
           const opinions = status === 'REPORTED' ? monitor.peers.opinions(name) : [];
-          const { verdict, isOverridden } = monitor.combined.get(name) ?? {};
+          const { served: verdict, isOverridden } = monitor.combined.get(name) ?? {};
           const reporterOf = (opinion: PeerVerdict): string | null => monitor.peers.reporterOf(name, opinion);
           assert.deepEqual(verdict, combine(state.verdict, opinions, protocol, reporterOf), name);
           const overruled =

@@ -193,7 +193,7 @@ const marginOf = (cache: CombinedCache): number =>
 
 /** Returns the share for which a cache is ejected, or null if it is not. */
 function ejectedShare(
-  { isAvailable, verdict, state: { hold } }: CombinedCache,
+  { isAvailable, served: verdict, state: { hold } }: CombinedCache,
   wallMs: number,
 ): number | null {
   // A cache that a peer keeps available takes no slot, although this monitor still holds it.

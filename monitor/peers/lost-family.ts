@@ -11,7 +11,7 @@ export function isFamilyDown(
   family: Family,
   protocol: PollingProtocol,
 ): boolean {
-  if (cache?.verdict?.isAvailable !== true || isUpOver(cache.verdict, family)) return false;
+  if (cache?.served?.isAvailable !== true || isUpOver(cache.served, family)) return false;
   return isPolledOver(cache.monitored, family, protocol);
 }
 

@@ -2,17 +2,13 @@
 
 import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
 import type { Stay } from '../api/shared-schemas.ts';
-import type { HealthProtocol } from '../config/settings.ts';
 import { explain } from '../health/explain.ts';
 import { described, findingsOf } from '../health/findings.ts';
 import { heldUntilText } from '../health/hold.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { despiteOverload, hasSameFamilies, isOverload } from '../health/overload.ts';
 import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
-import { combine } from './combine.ts';
 import { MinimumState } from './minimum-state.ts';
-import type { PeerVerdict } from './peer-answer.ts';
 import { hasRoom, type Traffic } from './room.ts';
 
 /** Measuring the room takes about a µs per cache, and is repeated no sooner than 50 times that. */
@@ -21,31 +17,9 @@ const CACHES_PER_PAUSE_MS = 20;
 /** A cache as the rule sees it. */
 export interface Member {
   readonly monitored: MonitoredCache;
-  /** The combined verdict, or null if there is none yet. */
-  readonly agreed: Verdict | null;
-  /** The result of `verdictIfKept`. */
-  readonly ifKept: Verdict | null;
-}
-
-/**
- * Returns the combined verdict that a cache would have if overloads did not count, with the overload as its
- * cause. Returns null if that changes nothing, or if the cache has no minimum.
- */
-export function verdictIfKept(
-  { monitored, agreed }: Omit<Member, 'ifKept'>,
-  local: Verdict | null,
-  opinions: readonly PeerVerdict[],
-  protocol: HealthProtocol,
-): Verdict | null {
-  const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};
-  // A drained cache may still have a hold as its cause, which would keep it available.
-  if (minPercent + cdnMinPercent === 0 || monitored.status !== 'REPORTED' || agreed === null) return null;
-  const overloaded = [local, ...opinions].find((one) => one !== null && isOverload(one.cause));
-  if (overloaded == null) return null;
-  const lenient = opinions.map((one) => despiteOverload(one, monitored));
-  const kept = combine(local === null ? null : despiteOverload(local, monitored), lenient, protocol);
-  // An overload that an optimistic peer overrides changes nothing, so it must not count against the minimum.
-  return kept?.isAvailable && !hasSameFamilies(kept, agreed) ? { ...kept, cause: overloaded.cause } : null;
+  /** These two are as in `Decision`. */
+  readonly decided: Verdict | null;
+  readonly despiteOverload: Verdict | null;
 }
 
 /** Returns the current traffic of these caches. */
@@ -180,12 +154,12 @@ export class Minimums<Cache extends Member> {
     const pools = new Set<Pool<Cache>>();
     for (const cache of caches) {
       // A cache without a verdict counts as passing, or every start would miss the minimum.
-      const isFailing = cache.agreed?.isAvailable === false || cache.ifKept !== null;
+      const isFailing = cache.decided?.isAvailable === false || cache.despiteOverload !== null;
       for (const pool of this.#poolsOf(cache.monitored)) {
         pools.add(pool);
         if (isFailing) pool.failing.add(cache);
         else pool.failing.delete(cache);
-        if (cache.ifKept !== null) pool.overloaded.add(cache);
+        if (cache.despiteOverload !== null) pool.overloaded.add(cache);
         else pool.overloaded.delete(cache);
       }
     }

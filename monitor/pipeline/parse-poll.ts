@@ -4,13 +4,13 @@ import { usesNetwork } from '../../common/snapshot/cache-probes.ts';
 import { finish, oneStep, type Work } from '../../common/work.ts';
 import type { PollError } from '../health/cause.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
+import type { Response } from '../health/response.ts';
 import { UNMEASURED } from '../health/status-text.ts';
 import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import type { ShapeMemory } from '../parse/shape-memory.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import { isNoResponse } from '../poll/fetch-failure.ts';
-import type { Response } from './poll-review.ts';
 
 /** Parses a finished poll without a pause. `shapes` holds the layouts of earlier payloads. */
 export const parsePoll = (result: PollResult, poller: PollerName, shapes: ShapeMemory): ParsedPoll =>

@@ -11,6 +11,7 @@ import { isLastSentPollRecent } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { type ParsedPoll, type PollerName, wholeMs } from '../health/parsed-poll.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
+import type { Decider } from '../peers/decider.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
 import { GzipGuard } from '../poll/gzip-guard.ts';
@@ -24,7 +25,6 @@ import { CostlyCaches } from './costly-caches.ts';
 import { Crashes } from './crashes.ts';
 import { FirstFailures } from './first-failures.ts';
 import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
-import type { PollReview } from './poll-review.ts';
 import { StatRecorder } from './stat-recorder.ts';
 import { StepChecks } from './step-checks.ts';
 import { ThresholdWarnings } from './threshold-warnings.ts';
@@ -36,8 +36,7 @@ export interface PollProcessorOptions {
   readonly seed: string;
   readonly states: CacheStates;
   readonly statistics: Statistics;
-  /** The review of distributed mode, or null where every poll counts: in legacy mode and for developers. */
-  readonly review: PollReview | null;
+  readonly decider: Decider;
   /** Called when a poll changes the availability of a cache, or loses or restores the path to it. */
   readonly notifyPeers: () => void;
   readonly onError: (message: string) => void;
@@ -92,7 +91,7 @@ export class PollProcessor {
     this.#firstFailures = new FirstFailures(options.onWarning);
     this.#crashes = new Crashes({
       states: options.states,
-      retriesInLoops: options.review !== null,
+      retriesInLoops: options.decider.isShared,
       intervalMs: () => this.#intervalsMs.health,
       pollSoon: (cache, family) => this.pollSoon(cache, family),
     });
@@ -146,7 +145,7 @@ export class PollProcessor {
   }
 
   #newPoller(poller: PollerName): CachePoller {
-    const { userAgent, secureContext, seed, review, states } = this.#options;
+    const { userAgent, secureContext, seed, decider, states } = this.#options;
     const queue = new AnswerQueue((result) => parseResult(result, poller, this.#shapes[poller]));
     return new CachePoller({
       userAgent,
@@ -159,12 +158,14 @@ export class PollProcessor {
       onResult: (result) =>
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
       ticks: this.counters[poller],
-      pathTo: (cache) => review?.pathTo(cache),
+      pathTo: (cache) => decider.pathTo(cache),
       onClose: poller === 'health' ? (cache) => this.#crashes.closed(cache, monotonicNow()) : undefined,
       retriesErrors: (cache, family) =>
-        review !== null && states.get(cache)?.toleratesFailure(family) !== true,
+        decider.isShared && states.get(cache)?.toleratesFailure(family) !== true,
       onRetry:
-        poller === 'health' && review !== null ? (cache, family) => review.retried(cache, family) : undefined,
+        poller === 'health' && decider.isShared
+          ? (cache, family) => decider.retried(cache, family)
+          : undefined,
     });
   }
 
@@ -256,11 +257,11 @@ export class PollProcessor {
 
   /** Updates the verdict of a cache with a poll. */
   #record(state: CacheState, poll: ParsedPoll, result: PollResult): void {
-    const { states, review, notifyPeers } = this.#options;
+    const { states, decider, notifyPeers } = this.#options;
     const { cache, outcome, endMs, durationMs } = poll;
     const before = state.firstHand ?? state.verdict;
     if (states.record(poll)) notifyPeers();
-    review?.polled(poll, responseOf(result));
+    decider.polled(poll, responseOf(result));
     this.#thresholds.review(states.polledLocally, result.monotonicMs, this.#intervalsMs.health);
     this.#firstFailures.review(state);
     if (state.undecidedFamily !== null) this.#pollAgain(state, durationMs);

@@ -118,10 +118,7 @@ describe('health.service.url', () => {
       });
       const responses = new Set<string>();
       const { states, apply } = pollingOf(t, () => ({
-        pathTo: () => undefined,
-        isDead: () => true,
-        measured: () => {},
-        retried: () => {},
+        isShared: true,
         polled: (_, response) => responses.add(response),
       }));
       const profile = profileWith({ 'health.service.url': 'http://${hostname}/health' });

@@ -5,17 +5,17 @@ import type { CacheStates } from '../health/cache-states.ts';
 import { responseCounts } from '../health/error-window.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
+import type { Decider } from '../peers/decider.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import { sumResponses } from '../stats/traffic-counters.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import type { CostlyCaches } from './costly-caches.ts';
-import type { PollReview } from './poll-review.ts';
 
 export interface StatRecorderOptions {
   readonly states: CacheStates;
   readonly statistics: Statistics;
   readonly costly: CostlyCaches;
-  readonly review: PollReview | null;
+  readonly decider: Decider;
 }
 
 /** Passes the results of stat polls to the statistics. */
@@ -62,13 +62,13 @@ export class StatRecorder {
 
   /** Records a stat poll that `CacheStates` has already evaluated. */
   *record(parsed: ParsedPoll, format: string): Work {
-    const { states, statistics, costly, review } = this.#options;
+    const { states, statistics, costly, decider } = this.#options;
     const { cache, outcome, endMs, monotonicMs: polledMs, durationMs } = parsed;
     const state = states.get(cache);
     if (state === undefined || !isPolledLocally(state)) return;
     const vitals = state.polls.stat.isAnswering ? state.polls.stat.vitals : null;
     // The path may be lost. The last values then count until another group has taken the cache over.
-    if (outcome.kind === 'error' && vitals === null && review?.isDead(cache) === false) {
+    if (outcome.kind === 'error' && vitals === null && decider.answersAny(cache)) {
       if (!state.polls.health.isAnswering) return statistics.handOver(cache, endMs);
       if (state.polls.stat.failures === 1) return;
     }
@@ -80,7 +80,7 @@ export class StatRecorder {
     });
     if (outcome.kind === 'error') return;
     if (isEnough) states.markPolled(cache);
-    review?.measured(cache);
+    decider.measured(cache);
     const omission = statistics.history.of(cache)?.truncationWarning ?? null;
     if (omission !== null) costly.warn(cache, 'history', omission, polledMs);
   }

@@ -3,13 +3,13 @@ import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { cacheName } from '../../common/ids.ts';
+import { PathTime } from '../../common/path-time.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { httpServer, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
 import { CacheConnection } from './cache-connection.ts';
 import { CachePoller, type PollOptions, type PollResult } from './cache-poller.ts';
-import { PathTime } from './path-time.ts';
 import { PollCounters } from './poll-counters.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { PathTime } from '../../common/path-time.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow, type Timers } from '../../common/time.ts';
 import { Backlog } from './backlog.ts';
@@ -7,7 +8,6 @@ import type { ConnectionOptions } from './cache-connection.ts';
 import { EventLoopStalls } from './event-loop-stalls.ts';
 import { durationOf, type FetchOutcome, waitedMs } from './fetch-outcome.ts';
 import type { GzipGuard } from './gzip-guard.ts';
-import type { PathTime } from './path-time.ts';
 import type { MissReason, TickObserver } from './poll-counters.ts';
 import { PollLoop } from './poll-loop.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { PathTime } from '../../common/path-time.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import {
@@ -21,7 +22,6 @@ import { BodyBudget } from './body-budget.ts';
 import { Exchange } from './exchange.ts';
 import type { FailureClass } from './fetch-failure.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
-import { PathTime } from './path-time.ts';
 
 describe('a poll succeeds', () => {
   const body = JSON.stringify({ ats: {}, text: 'é'.repeat(100) });

@@ -1,3 +1,4 @@
+import type { PathTime } from '../../common/path-time.ts';
 import type { ServiceUrl } from '../../common/snapshot/monitoring.ts';
 import { passesStatus } from '../../common/snapshot/service-statuses.ts';
 import { monotonicNow, type Timers } from '../../common/time.ts';
@@ -12,7 +13,6 @@ import {
   ResponseError,
 } from './fetch-failure.ts';
 import { Answer, type FetchOutcome } from './fetch-outcome.ts';
-import type { PathTime } from './path-time.ts';
 import { MAX_FAR_TIMEOUTS } from './poll-targets.ts';
 import { ReceivedBody } from './received-body.ts';
 import type { ResponseHandler, ResponseHead } from './response-parser.ts';

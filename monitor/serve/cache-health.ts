@@ -71,7 +71,7 @@ function isPublished({ snapshots }: Source, { monitored }: CacheState, typed: st
 
 /** Returns the verdict that routers get. */
 function healthOf({ combined }: Source, { monitored }: CacheState, family: Family | undefined): Reply {
-  const verdict = combined.get(monitored.name)?.verdict ?? null;
+  const verdict = combined.get(monitored.name)?.served ?? null;
   const isAvailable = verdict?.isAvailable === true;
   const reason = verdict === null ? `${monitored.server.status} - no verdict` : statusText(verdict);
   if (!isAvailable) return textError(503, `${monitored.name} is unavailable: ${reason}`);

@@ -1,12 +1,13 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
-import type { CrStatesView } from './cr-states.ts';
+import type { CrStatesView, PublishedCache } from './cr-states.ts';
 
 /** Selects the verdicts that other monitors get in distributed mode. */
 export interface GroupVerdicts {
   /** The caches that this monitor polls itself and has a verdict on, sorted by name. */
-  readonly ownCaches: CrStatesView['sorted'];
+  readonly ownCaches: readonly CacheState[];
   /**
    * Returns true if this monitor's group polls the cache, or is still handing it over, and has a verdict on
    * it.
@@ -37,24 +38,30 @@ export function crStatesViews(
   const all = viewOf(() => withFormerNames(combined, newNames()), combined.deliveryServices);
   if (group === null) {
     const forPeers = { staysForPeers: () => combined.stays(Date.now()) };
-    const raw = viewOf(() => states.sorted, combined.localServices, forPeers);
+    const raw = viewOf(() => states.sorted.map(asRaw), combined.localServices, forPeers);
     return { all, raw, local: all };
   }
   const groupCaches = (): CrStatesView['sorted'] =>
     combined.sorted.filter(({ monitored }) => group.hasGroupVerdict(monitored.name));
   return {
     all,
-    raw: viewOf(() => group.ownCaches, combined.localServices),
+    raw: viewOf(() => group.ownCaches.map(asRaw), combined.localServices),
     local: viewOf(groupCaches, combined.deliveryServices),
   };
 }
+
+export const asRaw = ({ monitored, verdict, lastPollMs }: CacheState): PublishedCache => ({
+  monitored,
+  served: verdict,
+  lastPollMs,
+});
 
 type NewNames = Iterable<readonly [former: CacheName, current: CacheName]>;
 
 function withFormerNames(combined: CombinedStates, newNames: NewNames): CrStatesView['sorted'] {
   const former = [...newNames].flatMap(([name, current]) => {
     const cache = combined.get(current);
-    return cache ? { monitored: { name }, verdict: cache.verdict, lastPollMs: cache.lastPollMs } : [];
+    return cache ? { monitored: { name }, served: cache.served, lastPollMs: cache.lastPollMs } : [];
   });
   if (former.length === 0) return combined.sorted;
   return [...combined.sorted, ...former].sort((a, b) => (a.monitored.name < b.monitored.name ? -1 : 1));

@@ -116,7 +116,7 @@ describe('CrStates', () => {
   it('leaves the previous body as it is, because it may still be on its way', () => {
     const caches = ['edge-1', 'edge-2', 'edge-3'].map((name) => ({
       monitored: { name: cacheName(name) },
-      verdict: null,
+      served: null,
       lastPollMs: T,
     }));
     const view = { sorted: caches, deliveryServices: { sorted: [], isAvailable: () => true } };
@@ -143,7 +143,7 @@ describe('CrStates', () => {
   it('follows a view that gains and loses caches with equal verdicts and times', () => {
     const all = Array.from({ length: 600 }, (_, index) => ({
       monitored: { name: cacheName(`edge-${index}`) },
-      verdict: null,
+      served: null,
       lastPollMs: T,
     }));
     const view = { sorted: all, deliveryServices: { sorted: [], isAvailable: () => true } };
@@ -200,7 +200,7 @@ describe('findings in CrStates', () => {
   const write = (cause: Cause, hasFindings: boolean) =>
     new CrStatesWriter(
       {
-        sorted: [{ monitored: { name: cacheName('edge') }, verdict: { ...DOWN, cause }, lastPollMs: T }],
+        sorted: [{ monitored: { name: cacheName('edge') }, served: { ...DOWN, cause }, lastPollMs: T }],
         deliveryServices: { sorted: [], isAvailable: () => false },
       },
       hasFindings,

@@ -12,7 +12,7 @@ import { htmlSafeString, rfc3339 } from './http/json-text.ts';
 export interface PublishedCache {
   readonly monitored: Pick<MonitoredCache, 'name'>;
   /** Null until the first verdict. A changed verdict is a new object. */
-  readonly verdict: Verdict | null;
+  readonly served: Verdict | null;
   /** ms since the epoch, or null if never polled. */
   readonly lastPollMs: number | null;
 }
@@ -101,17 +101,17 @@ export class CrStatesWriter {
   }
 
   /** Returns true if an entry needs at most a new time of the same length. */
-  #isCurrent(index: number, { monitored, verdict, lastPollMs }: PublishedCache): boolean {
+  #isCurrent(index: number, { monitored, served, lastPollMs }: PublishedCache): boolean {
     return (
       this.#names[index] === monitored.name &&
-      this.#verdicts[index] === verdict &&
+      this.#verdicts[index] === served &&
       (this.#timesMs[index] === NEVER_POLLED) === (lastPollMs === null)
     );
   }
 
   #newEntry(index: number, cache: PublishedCache): Buffer {
     this.#names[index] = cache.monitored.name;
-    this.#verdicts[index] = cache.verdict;
+    this.#verdicts[index] = cache.served;
     this.#timesMs[index] = cache.lastPollMs ?? NEVER_POLLED;
     return Buffer.from(
       headOf(cache, index, this.#hasFindings) + TIME_KEY + rfc3339(cache.lastPollMs) + ENTRY_END,
@@ -147,9 +147,9 @@ export class CrStatesWriter {
 }
 
 /** Returns the part of an entry before its poll time. */
-function headOf({ monitored, verdict }: PublishedCache, index: number, hasFindings: boolean): string {
-  const { isAvailable, ipv4Available, ipv6Available, cause } = verdict ?? DOWN;
-  const status = statusText(verdict);
+function headOf({ monitored, served }: PublishedCache, index: number, hasFindings: boolean): string {
+  const { isAvailable, ipv4Available, ipv6Available, cause } = served ?? DOWN;
+  const status = statusText(served);
   const key = `${index === 0 ? '' : ','}${htmlSafeString(monitored.name)}`;
   const flags = `"isAvailable":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
   const findings = hasFindings && cause !== HEALTHY && status !== '' ? findingsText(cause) : '';

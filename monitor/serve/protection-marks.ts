@@ -31,7 +31,7 @@ export function marksOf(
     const outlier = outliers.get(name);
     return cache.kept === null && outlier === null ? NO_MARKS : { kept: cache.kept, hold: null, outlier };
   }
-  const { hold } = findingsOf(cache.verdict?.cause);
+  const { hold } = findingsOf(cache.served?.cause);
   if (hold === undefined) return NO_MARKS;
   const { errors, untilMs, count } = hold;
   return {

@@ -27,6 +27,8 @@ import { judge } from '../health/verdict.ts';
 import { NO_STATS } from '../parse/payload-stats.ts';
 import type { Sample } from '../parse/sample.ts';
 import { CombinedStates } from '../peers/combined-states.ts';
+import type { Decider } from '../peers/decider.ts';
+import { PeerRule } from '../peers/peer-rule.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
 
@@ -121,22 +123,23 @@ export const snapshotOf = (parts: ConfigParts): Snapshot => ({
 /** Local and combined states, as a monitor without peers has them. */
 export class StatesWithoutPeers extends CacheStates {
   readonly combined: CombinedStates;
+  readonly rule: PeerRule;
+  decider: Decider;
 
   constructor() {
     const ignore = (): void => {};
     const combined = new CombinedStates({
-      peers: new PeerStates(PEERS, ignore),
       deliveryServices: new DeliveryServiceStates(ignore),
-      isDistributed: false,
       onEvent: ignore,
     });
-    super(ignore, (state, timeMs) => combined.localChanged(state, timeMs));
+    super(ignore, (state, timeMs) => this.decider.localChanged(state, timeMs));
     this.combined = combined;
+    this.decider = this.rule = new PeerRule(new PeerStates(PEERS, ignore), combined, ignore);
   }
 
   override apply(config: HealthConfig, nowMs: number): void {
     super.apply(config, nowMs);
-    this.combined.apply(this.sorted, config.deliveryServices, 'optimistic', nowMs);
+    this.decider.apply(this.sorted, config.deliveryServices, 'optimistic', nowMs);
   }
 }
 

@@ -74,7 +74,6 @@ export function verdictsOf(
   const clock = { aheadMs: 0, now: (): number => monotonicNow() + clock.aheadMs };
   const { combined } = states;
   const actors = (): Actors => ({
-    combined,
     polling: { pollSoon: ignore },
     extraPolls: { send: ignore },
     groups: { pollEarly: ignore },
@@ -86,11 +85,14 @@ export function verdictsOf(
   const machine = new RecordedMachine(self);
   const verdicts = new VerdictLoop({
     machine,
+    rule: states.rule,
+    isShared: true,
     states,
     stalls: { stretch: 1 },
     findActors: actors,
     now: clock.now,
   }) as OpenVerdicts;
+  states.decider = verdicts;
   const older = new OlderMonitors({ verdicts });
   const reports = new ReportExchange({ key: self, verdicts, older, states, combined, onStatuses: ignore });
   verdicts.configure(groups.verdicts);

@@ -14,7 +14,7 @@ const VERDICTS: Readonly<Record<string, Verdict | null>> = {
 
 function monitorWith(reasons: { gate: string | null; quorum: string | null }, fetchSnapshot = () => {}) {
   const source = {
-    combined: { get: (cache: string) => ({ agreed: VERDICTS[cache] ?? null }) },
+    combined: { get: (cache: string) => ({ decided: VERDICTS[cache] ?? null }) },
     peering: { states: { sorted: [] }, notReadyReason: () => reasons.quorum },
     gateClosedReason: () => reasons.gate,
   };

@@ -9,7 +9,7 @@ const FIRST_ANSWER_MS = 20_000;
 
 /** The parts of a monitor that know the verdicts, and whether routers may have them. */
 export interface VerdictSource {
-  readonly combined: { get(cache: CacheName): { readonly agreed: Verdict | null } | undefined };
+  readonly combined: { get(cache: CacheName): { readonly decided: Verdict | null } | undefined };
   readonly peering: {
     readonly states: { readonly sorted: readonly Pick<PeerState<string>, 'lastSuccessMs' | 'since'>[] };
     notReadyReason(): string | null;
@@ -34,7 +34,7 @@ export class AnsweringCaches {
     this.#isAwaited = (source.gateClosedReason() ?? source.peering.notReadyReason()) !== null;
     if (this.#isAwaited) return null;
     const countOf = (caches: readonly CacheName[]): number =>
-      caches.filter((cache) => answers(source.combined.get(cache)?.agreed ?? null)).length;
+      caches.filter((cache) => answers(source.combined.get(cache)?.decided ?? null)).length;
     const counts = { missing: countOf(missing), kept: countOf(kept) };
     const hasDead = counts.missing < missing.length || counts.kept < kept.length;
     return hasDead && this.#awaitsPeer ? null : counts;

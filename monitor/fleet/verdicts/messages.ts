@@ -5,8 +5,8 @@ import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { ReceivedVerdict, SharedTimes } from '../../health/cache-inputs.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import type { Response } from '../../health/response.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
-import type { Response } from '../../pipeline/poll-review.ts';
 import type { LocalState } from './address.ts';
 import type { PlainObservation } from './observation.ts';
 import type { CachesPlan } from './observed-caches.ts';
@@ -32,7 +32,7 @@ export type Input = Readonly<
   | { kind: 'tick'; newsDelayMs: number }
   /** A poll has had no response for half its timeout. `retried` follows once the effects have been carried out. */
   | { kind: 'retrying' | 'retried'; poll: RunningPoll }
-  /** These two are calls of `PollReview`. */
+  /** These two are calls of `Decider`. */
   | { kind: 'polled'; poll: ScheduledPoll }
   | { kind: 'measured'; cache: CacheName }
   /** These two follow the effects `send-probe` and `send-opinion`. A poll is null if it says nothing. */

@@ -3,7 +3,7 @@
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
-import { reachedCache } from '../../pipeline/poll-review.ts';
+import { reachedCache } from '../../health/response.ts';
 import { CatchUp } from './catch-up.ts';
 import { FAMILIES } from './families.ts';
 import { type LiveCachegroup, liveCachegroups } from './live-cachegroups.ts';

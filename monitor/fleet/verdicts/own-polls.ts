@@ -2,7 +2,7 @@ import type { CacheName } from '../../../common/ids.ts';
 import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import { isProtected } from '../../health/damping.ts';
 import { FAILED } from '../../health/overload.ts';
-import { lacksResponse } from '../../pipeline/poll-review.ts';
+import { lacksResponse } from '../../health/response.ts';
 import type { Address } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import type { Finding, PollEnd, ScheduledPoll } from './messages.ts';

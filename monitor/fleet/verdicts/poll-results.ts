@@ -13,6 +13,7 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { withOverload } from '../../health/overload.ts';
 import { shortError } from '../../health/parse-status-text.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import type { Response } from '../../health/response.ts';
 import { mayBeFull } from '../../health/rough-rates.ts';
 import { isSlowPoll } from '../../health/slow-polls.ts';
 import { UNMEASURED } from '../../health/status-text.ts';
@@ -24,7 +25,6 @@ import {
   type Verdict,
   verdictAfter,
 } from '../../health/verdict.ts';
-import type { Response } from '../../pipeline/poll-review.ts';
 import type { Address } from './address.ts';
 import type { Finding, ScheduledPoll } from './messages.ts';
 import type { Observation } from './observation.ts';

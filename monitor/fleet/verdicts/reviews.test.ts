@@ -333,6 +333,6 @@ describe('a cache of an older owner', () => {
     const options = { families: ['ipv4', 'ipv6'], monitors: { 'b-0': ipv4, 'c-0': ipv4 } } as const;
     const fleet = after(UP, (one) => one.cache === cache && one.group === a, options);
     fleet.start('a-0');
-    assert.equal(fleet.pass(25_000).monitor('b-0').states.combined.get(cache)?.verdict?.ipv6Available, true);
+    assert.equal(fleet.pass(25_000).monitor('b-0').states.combined.get(cache)?.served?.ipv6Available, true);
   });
 });

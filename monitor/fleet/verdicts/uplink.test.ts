@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, groupName, monitorName } from '../../../common/ids.ts';
-import type { Response } from '../../pipeline/poll-review.ts';
+import type { Response } from '../../health/response.ts';
 import { NO_SITES } from './places.ts';
 import { Records } from './records.ts';
 import type { FleetOptions } from './testing/script.ts';

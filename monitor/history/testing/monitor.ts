@@ -3,6 +3,7 @@ import { finish } from '../../../common/work.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
 import { CombinedStates } from '../../peers/combined-states.ts';
+import { PeerRule } from '../../peers/peer-rule.ts';
 import { PEERS, PeerStates } from '../../peers/peer-states.ts';
 import { answered, answerOf } from '../../peers/testing/answers.ts';
 import { planHealth } from '../../pipeline/cache-plan.ts';
@@ -19,21 +20,20 @@ export function monitor() {
   const peers = new PeerStates<string>(PEERS, onEvent);
   peers.apply(['tm-2'], 60_000);
   const combined = new CombinedStates({
-    peers,
     deliveryServices: new DeliveryServiceStates(onEvent),
-    isDistributed: false,
     onEvent,
     onChange: (cache, timeMs) => history.cacheChanged(cache, peers.available, timeMs),
   });
-  const states = new CacheStates(onEvent, (state, timeMs) => combined.localChanged(state, timeMs));
+  const rule = new PeerRule(peers, combined, onEvent);
+  const states = new CacheStates(onEvent, (state, timeMs) => rule.localChanged(state, timeMs));
   const apply = (caches = [cacheServer('edge-1'), cacheServer('edge-2')], timeMs = 0) => {
     const settings = { cachePollingProtocol: 'ipv4only', statPolling: false } as const;
     states.apply(planHealth(snapshotOf({ caches }), settings).health, timeMs);
-    combined.apply(states.sorted, [], 'optimistic', timeMs);
+    rule.apply(states.sorted, [], 'optimistic', timeMs);
   };
   apply();
   const peerSees = (verdict: string, timeMs: number) =>
-    combined.peersChanged(peers.record(answered('tm-2', answerOf({ 'edge-1': verdict }), timeMs)), timeMs);
+    rule.peersChanged(peers.record(answered('tm-2', answerOf({ 'edge-1': verdict }), timeMs)), timeMs);
   const ofCache = () => history.log.ofCache(EDGE).map(({ timeMs, kind }) => `${timeMs} ${kind}`);
   return { history, peers, combined, states, apply, peerSees, ofCache };
 }

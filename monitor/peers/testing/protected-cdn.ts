@@ -19,9 +19,11 @@ import {
 } from '../../health/testing/builders.ts';
 import { DOWN } from '../../health/verdict.ts';
 import { CrStatesWriter } from '../../serve/cr-states.ts';
+import { asRaw } from '../../serve/cr-states-views.ts';
 import { CombinedStates } from '../combined-states.ts';
 import { ErrorOutliers } from '../error-outliers.ts';
 import { type PeerAnswer, readPeerAnswer } from '../peer-answer.ts';
+import { PeerRule } from '../peer-rule.ts';
 import { PEERS, PeerStates } from '../peer-states.ts';
 import type { Traffic } from '../room.ts';
 
@@ -72,6 +74,7 @@ export class TestMonitor {
   readonly peers = new PeerStates<MonitorName>(PEERS, () => {});
   readonly states: CacheStates;
   readonly combined: CombinedStates;
+  readonly rule: PeerRule;
   readonly outliers: ErrorOutliers;
   /** While it is false, the polls of its peers have no result yet. */
   hearsPeers = true;
@@ -85,27 +88,26 @@ export class TestMonitor {
     const hasAskedPeers = (): boolean => this.peers.sorted.every(({ lastMs }) => lastMs !== null);
     this.states = new CacheStates(
       onEvent,
-      (state, ms) => this.combined.localChanged(state, ms),
+      (state, ms) => this.rule.localChanged(state, ms),
       undefined,
       hasAskedPeers,
     );
     const deliveryServices = new DeliveryServiceStates(() => {});
     this.combined = new CombinedStates({
-      peers: this.peers,
       deliveryServices,
-      isDistributed: false,
       onChange: ({ monitored }) => this.changed.push(monitored.name),
       endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
       measure: (caches) => caches.map(({ monitored }) => this.trafficOf(monitored.name)),
       onEvent,
     });
+    this.rule = new PeerRule(this.peers, this.combined, onEvent);
     this.outliers = new ErrorOutliers(this.states);
   }
 
   /** Its answer to `?raw`, or null while it is starting. */
   raw(nowMs: number): PeerAnswer | null {
     if (!this.states.isLocalComplete) return null;
-    const view = { sorted: this.states.sorted, deliveryServices: this.combined.localServices };
+    const view = { sorted: this.states.sorted.map(asRaw), deliveryServices: this.combined.localServices };
     return { ...readPeerAnswer(new CrStatesWriter(view, true).write()), stays: this.combined.stays(nowMs) };
   }
 
@@ -113,7 +115,7 @@ export class TestMonitor {
     const outcome =
       answer === null ? ({ kind: 'error', reason: '503' } as const) : ({ kind: 'answer', answer } as const);
     const polled = { peer: monitorName(peer), endMs: nowMs, monotonicMs: nowMs, outcome };
-    this.combined.peersChanged(this.peers.record(polled), nowMs);
+    this.rule.peersChanged(this.peers.record(polled), nowMs);
     this.combined.reviewMinimums(nowMs, answer?.stays);
     this.states.adoptHoldsOf(answer?.caches ?? []);
   }
@@ -223,25 +225,25 @@ export class ProtectedCdn {
 
   /** Returns the families over which a cache is served: `4`, `6`, `46` or an empty string. */
   flags(name: string, monitor = this.first): string {
-    const { ipv4Available, ipv6Available } = monitor.combined.get(cacheName(name))?.verdict ?? DOWN;
+    const { ipv4Available, ipv6Available } = monitor.combined.get(cacheName(name))?.served ?? DOWN;
     return `${ipv4Available ? 4 : ''}${ipv6Available ? 6 : ''}`;
   }
 
   status(name: string, monitor = this.first): string {
-    return statusText(monitor.combined.get(cacheName(name))?.verdict);
+    return statusText(monitor.combined.get(cacheName(name))?.served);
   }
 
   #named(names: readonly string[]): readonly TestCache[] {
     return this.caches.filter(({ monitored }) => names.includes(monitored.name));
   }
 
-  #apply({ name, states, peers, combined }: TestMonitor): void {
+  #apply({ name, states, peers, rule }: TestMonitor): void {
     states.apply(configOf(this.caches.map(({ monitored }) => monitored)), this.nowMs);
     peers.apply(
       this.monitors.map((one) => one.name).filter((one) => one !== name),
       60_000,
     );
-    combined.apply(states.sorted, [], this.#protocol, this.nowMs);
+    rule.apply(states.sorted, [], this.#protocol, this.nowMs);
   }
 
   #poll({ name, states }: TestMonitor): void {

@@ -5,11 +5,13 @@ import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import type { Decider } from '../../peers/decider.ts';
 import { pollingParameters } from '../../poll/polling-parameters.ts';
 import { Statistics } from '../../stats/statistics.ts';
 import {
   cacheServer,
   networkInterface,
+  StatesWithoutPeers,
   sample,
   settings,
   snapshotOf,
@@ -17,7 +19,6 @@ import {
 } from '../../testing/configs.ts';
 import { planHealth } from '../cache-plan.ts';
 import { PollProcessor } from '../poll-processor.ts';
-import type { PollReview } from '../poll-review.ts';
 export const edge1 = cacheName('edge-1');
 
 const demo = deliveryServiceId('demo');
@@ -42,10 +43,7 @@ export const goodPoll = (changes: Partial<ParsedPoll>): ParsedPoll => ({
 });
 
 /** Polls one cache and collects events and errors. It stops with the test. */
-export function pollingOf(
-  t: TestContext,
-  newReview: (states: CacheStates) => PollReview | null = () => null,
-) {
+export function pollingOf(t: TestContext, changes: (states: CacheStates) => Partial<Decider> = () => ({})) {
   const ignore = (): void => {};
   const statistics = new Statistics(monitorName('tm-1'), ignore);
   const events: AvailabilityEvent[] = [];
@@ -56,7 +54,7 @@ export function pollingOf(
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
     states,
-    review: newReview(states),
+    decider: Object.assign(new StatesWithoutPeers().rule, changes(states)),
     statistics,
     notifyPeers: ignore,
     onWarning: (message) => warnings.push(message),

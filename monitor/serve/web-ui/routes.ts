@@ -71,7 +71,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     },
     ...troublesOf(served, isAvailable),
     peerCauseOf: ({ monitored: { name } }) => {
-      const verdict = combined.get(name)?.verdict;
+      const verdict = combined.get(name)?.served;
       return verdict?.cause.kind === 'overruled' ? verdict.cause : null;
     },
   });

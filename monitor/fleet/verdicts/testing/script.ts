@@ -5,7 +5,7 @@ import type { CacheServer, Profile } from '../../../../common/snapshot/monitorin
 import type { Family } from '../../../../common/snapshot/polling-protocols.ts';
 import type { MonitorSettings } from '../../../config/settings.ts';
 import type { ParsedPoll } from '../../../health/parsed-poll.ts';
-import type { Response } from '../../../pipeline/poll-review.ts';
+import type { Response } from '../../../health/response.ts';
 import type { PlanInput } from '../../../planning/plan.ts';
 import { sample } from '../../../testing/configs.ts';
 

@@ -3,8 +3,8 @@ import { type CacheName, cacheName, type GroupName, type MonitorName } from '../
 import type { Family } from '../../../../common/snapshot/polling-protocols.ts';
 import { LocalPolls } from '../../../health/local-polls.ts';
 import type { ParsedPoll } from '../../../health/parsed-poll.ts';
+import { lacksResponse, type Response } from '../../../health/response.ts';
 import { statusText } from '../../../health/status-text.ts';
-import { lacksResponse, type Response } from '../../../pipeline/poll-review.ts';
 import { StatesWithoutPeers } from '../../../testing/configs.ts';
 import { type OpenVerdicts, RecordedMachine } from '../../../testing/group-verdicts.ts';
 import { OlderMonitors } from '../../compat/older-monitors.ts';
@@ -45,7 +45,6 @@ export class ScriptedMonitor {
     const { states, stalls } = this;
     const actors: Actors = {
       ...gossip,
-      combined: states.combined,
       polling: {
         pollSoon: (cache, family) => script.after(1, () => this.does.poll && this.poll(cache, family)),
       },
@@ -57,12 +56,15 @@ export class ScriptedMonitor {
     const now = (): number => script.nowMs;
     const verdicts = new VerdictLoop({
       machine: this.#machine,
+      rule: states.rule,
+      isShared: true,
       states,
       stalls,
       findActors: () => actors,
       now,
       wallNow: now,
     });
+    states.decider = verdicts;
     this.verdicts = verdicts as OpenVerdicts;
     this.older = new OlderMonitors({ verdicts, now });
     this.reports = new ReportExchange({
@@ -116,7 +118,7 @@ export class ScriptedMonitor {
   }
 
   statusOf(cache: string): string {
-    return statusText(this.states.combined.get(cacheName(cache))?.verdict);
+    return statusText(this.states.combined.get(cacheName(cache))?.served);
   }
 
   /** Why routers get 503, apart from the readiness gate. Null if they do not. */

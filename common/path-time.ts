@@ -1,4 +1,4 @@
-import { RecentMinimum } from '../../common/recent-minimum.ts';
+import { RecentMinimum } from './recent-minimum.ts';
 
 /** Measures the round trip to a far cachegroup. A slow cache must not be able to pass for a long path. */
 export class PathTime {
