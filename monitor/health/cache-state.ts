@@ -6,7 +6,6 @@ import { reachedFrom } from './findings.ts';
 import type { Hold } from './hold.ts';
 import type { PollResults } from './local-polls.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
-import type { PollerName } from './parsed-poll.ts';
 import type { Verdict } from './verdict.ts';
 
 export interface CacheState {
@@ -42,8 +41,8 @@ export interface CacheState {
 }
 
 export type VerdictSource =
-  /** A poll by this monitor. */
-  | { readonly kind: 'poll'; readonly poller: PollerName }
+  /** A health poll by this monitor. */
+  | { readonly kind: 'poll' }
   /** The config alone, for caches that are ONLINE or cannot be polled. */
   | { readonly kind: 'config' }
   /** Another monitor's verdict. `receivedMs` is in ms since the epoch. */
@@ -100,8 +99,8 @@ export const isKnown = ({ phase, verdict }: Pick<CacheState, 'phase' | 'verdict'
   phase === 'unpollable' || (verdict !== null && phase !== 'unreported' && phase !== 'starting');
 
 /** Returns the poller behind the verdict, or null if it does not come from a local poll. */
-export const judgedBy = ({ source }: CacheState): PollerName | null =>
-  source?.kind === 'poll' ? source.poller : null;
+export const judgedBy = ({ source }: CacheState): 'health' | null =>
+  source?.kind === 'poll' ? 'health' : null;
 
 /**
  * Returns the group that reaches a cache while the monitors that poll it cannot, or null if there is none.

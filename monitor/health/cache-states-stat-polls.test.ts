@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Threshold } from '../../common/snapshot/monitoring.ts';
-import { judgedBy } from './cache-state.ts';
 import { CacheStates } from './cache-states.ts';
 import type { AvailabilityEvent } from './events.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
+import { NO_PROTECTION } from './protection.ts';
 import { statusText } from './status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, SECOND, sampleOf } from './testing/builders.ts';
 
@@ -42,23 +42,30 @@ describe('health and stat polls of one cache', () => {
     assert.equal(state().polls.stat.vitals?.kbpsOut, 1000);
   });
 
-  for (const [slow, quick] of [
-    ['health', 'stat'],
-    ['stat', 'health'],
-  ] as const) {
-    it(`ignore an outdated result: a ${slow} poll that hung while a ${quick} poll succeeded`, () => {
-      const { states, events, state } = watched();
-      states.record(goodPoll({ poller: 'health', endMs: SECOND }));
-      states.record(failedPoll({ poller: 'health', endMs: 2 * SECOND }));
-      states.record(goodPoll({ poller: quick, endMs: 4 * SECOND, durationMs: 5 }));
-      assert.equal(state().verdict?.isAvailable, true, 'the cache has recovered');
-      events.length = 0;
-      states.record(failedPoll({ poller: slow, endMs: 5 * SECOND, durationMs: 2 * SECOND }));
-      assert.deepEqual([state().verdict?.isAvailable, events.length], [true, 0]);
-      states.record(failedPoll({ poller: 'health', endMs: 6 * SECOND, durationMs: 500 }));
-      assert.equal(state().verdict?.isAvailable, false, 'a poll that started later counts');
-    });
-  }
+  it('never vote together: only health polls change the verdict', () => {
+    const { states, events, state } = watched({ hasIpv6: false });
+    states.record(goodPoll({ poller: 'stat' }));
+    assert.equal(state().verdict, null);
+    states.record(goodPoll({ poller: 'health' }));
+    for (let poll = 0; poll < 20; poll++) states.record(failedPoll({ poller: 'stat' }));
+    assert.equal(state().verdict?.isAvailable, true);
+    states.record(failedPoll({ poller: 'health' }, 'gone'));
+    states.record(goodPoll({ poller: 'stat' }));
+    assert.deepEqual(
+      events.map(({ description }) => description),
+      ['Protocol (IPv4) REPORTED - available (health) ', 'Protocol (IPv4) REPORTED - gone (health) '],
+    );
+  });
+
+  it('count separately: a stat poll is none of the polls of health.fall', () => {
+    const protection = { ...NO_PROTECTION, fall: 3 };
+    const { states, state } = watched({ hasIpv6: false, protection });
+    states.record(goodPoll());
+    for (const poller of ['health', 'stat', 'health', 'stat'] as const) states.record(failedPoll({ poller }));
+    assert.equal(state().verdict?.isAvailable, true);
+    states.record(failedPoll());
+    assert.equal(state().verdict?.isAvailable, false);
+  });
 
   it('mark a cache down without flapping if it answers only stat polls, whatever their timing', () => {
     for (const [afterMs, durationMs] of [
@@ -109,16 +116,6 @@ describe('health and stat polls of one cache', () => {
     assert.equal(state().verdict?.isAvailable, false);
   });
 
-  it('show in events and in the state which of them decided', () => {
-    const { states, events, state } = watched();
-    states.record(goodPoll({ poller: 'stat' }));
-    assert.equal(events.at(-1)?.description, 'Protocol (IPv4) REPORTED - available (stat) ');
-    assert.equal(judgedBy(state()), 'stat');
-    states.record(failedPoll({ poller: 'health' }, 'gone'));
-    assert.equal(events.at(-1)?.description, 'Protocol (IPv4) REPORTED - gone (health) ');
-    assert.equal(judgedBy(state()), 'health');
-  });
-
   it('keep the number of connections of a stat poll if health polls do not report it', () => {
     const { states, state } = watched();
     const stats = { 'proxy.process.http.current_client_connections': 17 };
@@ -160,23 +157,16 @@ describe('a fault that only a stat poll finds', () => {
       }
       assert.equal(events.length, 1);
     });
-
-    it(`counts until there are health polls: ${what}`, () => {
-      const { states, state } = watched({ computedThresholds: [slow], monitoredInterfaces: [eth1] });
-      for (const poll of polls) states.record(poll);
-      assert.equal(state().verdict?.isAvailable, false);
-      assert.equal(judgedBy(state()), 'stat');
-    });
   }
 
-  it('counts if it persists while health polls are a hundred times rarer', () => {
+  it('asks for a health poll at its start and at its end', () => {
     const { states, state } = watched({ hasIpv6: false });
-    states.record(goodPoll({ poller: 'health', endMs: SECOND }));
-    for (let second = 6; second <= 66; second += 6)
-      states.record(failedPoll({ poller: 'stat', endMs: second * SECOND }));
-    assert.equal(state().verdict?.isAvailable, false);
-    states.record(goodPoll({ poller: 'stat', endMs: 72 * SECOND }));
-    assert.equal(state().verdict?.isAvailable, true);
+    const asks = [goodPoll, goodPoll, failedPoll, failedPoll, goodPoll, goodPoll].map((poll) => {
+      states.record(goodPoll());
+      states.record(poll({ poller: 'stat' }));
+      return state().polls.needsHealthPoll;
+    });
+    assert.deepEqual(asks, [false, false, true, false, true, false]);
   });
 
   it('does not count between health polls that are a few times rarer', () => {
@@ -199,11 +189,11 @@ describe('a fault that only a stat poll finds', () => {
     assert.equal(events.length, 1);
   });
 
-  it('counts if the cache itself asks not to be used', () => {
+  it('asks for a health poll if the cache itself asks not to be used', () => {
     const { states, state } = watched();
-    states.record(goodPoll({ poller: 'health' }));
+    states.record(goodPoll({ poller: 'stat' }));
     states.record(goodPoll({ poller: 'stat' }, sampleOf({ notAvailable: true })));
-    assert.equal(statusText(state().verdict), 'REPORTED - system.notAvailable == true');
+    assert.equal(state().polls.needsHealthPoll, true);
   });
 });
 
@@ -213,12 +203,15 @@ describe('a threshold on a statistic of the payload', () => {
     states.record(goodPoll({ poller: 'health' }));
     assert.equal(state().verdict?.isAvailable, true);
     states.record(goodPoll({ poller: 'stat' }, withMemory(50)));
+    assert.equal(state().polls.needsHealthPoll, true);
     for (let poll = 0; poll < 3; poll++) {
       states.record(goodPoll({ poller: 'health' }));
       assert.equal(statusText(state().verdict), tooLow);
       assert.equal(state().verdict?.isAvailable, false);
     }
     states.record(goodPoll({ poller: 'stat' }, withMemory('150')));
+    assert.equal(state().polls.needsHealthPoll, true);
+    states.record(goodPoll());
     assert.equal(state().verdict?.isAvailable, true);
     assert.equal(events.length, 3);
   });
@@ -227,6 +220,7 @@ describe('a threshold on a statistic of the payload', () => {
     it(`is violated by ${JSON.stringify(value)}`, () => {
       const { states, state } = watched({ rawThresholds: [memoryThreshold] });
       states.record(goodPoll({ poller: 'stat' }, withMemory(value)));
+      states.record(goodPoll());
       assert.equal(statusText(state().verdict), tooLow);
     });
   }
@@ -235,6 +229,7 @@ describe('a threshold on a statistic of the payload', () => {
     it(`passes if the payload has ${JSON.stringify(value)} for it`, () => {
       const { states, state } = watched({ rawThresholds: [memoryThreshold] });
       states.record(goodPoll({ poller: 'stat' }, withMemory(value)));
+      states.record(goodPoll());
       assert.equal(state().verdict?.isAvailable, true);
     });
   }
@@ -288,6 +283,7 @@ describe('the readiness gate with stat polling', () => {
 
   it('counts a cache once its statistics are enough, or its stat poll fails', () => {
     const { states } = watched();
+    states.record(goodPoll());
     states.record(goodPoll({ poller: 'stat' }));
     assert.equal(states.isComplete, false);
     states.markPolled(monitoredCache().name);
@@ -299,6 +295,8 @@ describe('the readiness gate with stat polling', () => {
     failing.states.record(failedPoll({ poller: 'health', family: 'ipv6' }));
     assert.equal(failing.states.isComplete, false);
     failing.states.record(failedPoll({ poller: 'stat' }));
+    assert.equal(failing.states.isComplete, false, 'IPv4 has had no health poll');
+    failing.states.record(failedPoll({ poller: 'health' }));
     assert.equal(failing.states.isComplete, true);
   });
 });

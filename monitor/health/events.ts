@@ -67,14 +67,14 @@ export class EventRing {
 /** Builds the event for a poll that changed availability. The trailing space is the Go monitor's. */
 export function pollEvent(
   monitored: MonitoredCache,
-  { family, poller, endMs }: { readonly family: Family; readonly poller: string; readonly endMs: number },
+  { family, endMs }: { readonly family: Family; readonly endMs: number },
   verdict: Verdict,
 ): AvailabilityEvent {
   const { isAvailable, ipv4Available, ipv6Available } = verdict;
   const protocol = family === 'ipv4' ? 'IPv4' : 'IPv6';
   return {
     timeMs: endMs,
-    description: `Protocol (${protocol}) ${statusText(verdict)} (${poller}) `,
+    description: `Protocol (${protocol}) ${statusText(verdict)} (health) `,
     cause: verdict.cause,
     name: monitored.name,
     type: eventTypeOf(monitored.type),

@@ -24,6 +24,8 @@ export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
   readonly rawValues: ReadonlyMap<string, number | null> | null;
   /** True if so many stat polls have failed, while health polls succeed, that payload thresholds are off. */
   readonly lacksStatPolls: boolean;
+  /** True from a stat poll with news until the next health poll. Only that one can change the verdict. */
+  readonly needsHealthPoll: boolean;
   /** The current run of failed health polls over each family, or null if its last poll succeeded. */
   readonly failing: Readonly<Record<Family, FailedPolls | null>>;
   /** The capacity on Go's routes: the speed of the fastest interface in the last successful poll. */
@@ -123,10 +125,12 @@ export class LocalPolls implements PollResults {
   capacityKbps = 0;
   connections: number | null = null;
   errors: ErrorWindow | null = null;
-  /** `TrackedCache` sets these two: the start of the poll behind the verdict, per family, on the monotonic clock. */
-  readonly judgedStartMs: Record<Family, number> = { ipv4: -Infinity, ipv6: -Infinity };
-  /** True if the last health poll was ignored because a newer stat poll had already finished. */
-  wasOutdated = false;
+  needsHealthPoll = false;
+  /** `TrackedCache` sets these two: whether a poll over a family has decided, and whether the stat polls are enough. */
+  readonly isJudged: Record<Family, boolean> = { ipv4: false, ipv6: false };
+  hasStatistics = false;
+  /** True if the cache asked not to be used in the last stat poll. */
+  #isNotAvailable = false;
   /** Only one poller feeds `errors`, because their answers may arrive out of order. */
   #errorsFrom: PollerName = 'stat';
   /** The stat polls that pass or violate the payload thresholds. Null without protection. */
@@ -149,14 +153,11 @@ export class LocalPolls implements PollResults {
    * @param mayHaveWaited true if it takes two slow health polls in a row to violate a threshold
    */
   record(cache: MonitoredCache, poll: ParsedPoll, mayHaveWaited = false): PollEvaluation {
-    const { outcome } = poll;
-    if (poll.poller === 'health') this.#recordFamily(poll);
-    if (outcome.kind === 'error') {
-      this.#recordFailure(poll, outcome.reason);
-      return outcome;
-    }
-    const evaluation = this.#recordSample(cache, poll, outcome.sample);
-    if (poll.poller === 'stat') return evaluation;
+    if (poll.poller === 'stat') return this.#recordStatPoll(cache, poll);
+    this.needsHealthPoll = false;
+    this.#recordFamily(poll);
+    const evaluation = this.#store(cache, poll);
+    if (evaluation.kind === 'error') return evaluation;
     this.#slowPolls = mayHaveWaited ? (this.#slowPolls ?? new Streak()) : null;
     return this.#slowPolls === null ? evaluation : unlessSlowOnce(this.#slowPolls, cache, evaluation);
   }
@@ -185,6 +186,23 @@ export class LocalPolls implements PollResults {
     // Failing stat polls would never clear a violation of the old thresholds.
     if (this.rawViolation !== null && !isDeepStrictEqual(before.rawThresholds, now.rawThresholds))
       this.rawViolation = null;
+  }
+
+  /** It has news if it is the first to meet a fault, or the first after one. */
+  #recordStatPoll(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
+    const facts = (): string => `${this.stat.isAnswering} ${this.rawViolation?.stat} ${this.#isNotAvailable}`;
+    const [before, isFirst] = [facts(), this.stat.last === null];
+    const evaluation = this.#store(cache, poll);
+    this.#isNotAvailable = evaluation.kind === 'vitals' && evaluation.notAvailable;
+    this.needsHealthPoll ||= isFirst ? cache.rawThresholds.length > 0 : facts() !== before;
+    return evaluation;
+  }
+
+  #store(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
+    const { outcome } = poll;
+    if (outcome.kind === 'sample') return this.#recordSample(cache, poll, outcome.sample);
+    this.#recordFailure(poll, outcome.reason);
+    return outcome;
   }
 
   #recordFamily({ family, outcome, endMs }: ParsedPoll): void {

@@ -4,7 +4,7 @@ import type { ParseOutcome } from '../parse/sample.ts';
 import type { PollError } from './cause.ts';
 import type { Steps } from './reading.ts';
 
-/** Health polls are small and frequent; stat polls fetch all statistics. Each poller has its own rates. */
+/** Health polls are small and frequent; only they decide. Stat polls fetch all statistics, and have their own rates. */
 export type PollerName = 'health' | 'stat';
 
 /** A finished poll with its parsed response. */
@@ -42,6 +42,3 @@ export interface ParsedPoll {
 
 /** Returns the time until both URLs of a poll had answered. This is the duration that people see. */
 export const wholeMs = (durationMs: number, serviceMs = 0): number => Math.max(durationMs, serviceMs);
-
-/** Returns the start of a poll on the monotonic clock. */
-export const startMs = ({ monotonicMs, durationMs }: ParsedPoll): number => monotonicMs - durationMs;

@@ -8,8 +8,8 @@ import { DOWN } from './verdict.ts';
 export const PAYLOAD_GAP_MS = 15_000;
 
 /** Returns true if a recorded poll has failed, but counts as a good one. */
-export function isInPayloadGap(state: CacheState, { poller, family, outcome, endMs }: ParsedPoll): boolean {
-  if (poller !== 'health' || outcome.kind !== 'error' || !outcome.isServing) return false;
+export function isInPayloadGap(state: CacheState, { family, outcome, endMs }: ParsedPoll): boolean {
+  if (outcome.kind !== 'error' || !outcome.isServing) return false;
   const { firstHand, verdict, polls } = state;
   const [own, other] = [polls.failing[family], polls.failing[family === 'ipv4' ? 'ipv6' : 'ipv4']];
   // Retries over one family delay the first poll over the other, which must not get a gap of its own.

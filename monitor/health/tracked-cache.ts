@@ -5,7 +5,6 @@ import {
   type CacheState,
   hasOwnVerdict,
   isPolledLocally,
-  judgedBy,
   needsMorePolls,
   nextPhase,
   type Phase,
@@ -21,9 +20,8 @@ import { type ErrorShares, type Hold, type HoldReason, isActive, nextHold, reaso
 import { LocalPolls, lastEvaluation } from './local-polls.ts';
 import { isPolledOver, type MonitoredCache } from './monitored-cache.ts';
 import { despiteOverload } from './overload.ts';
-import { type ParsedPoll, type PollerName, startMs } from './parsed-poll.ts';
+import type { ParsedPoll } from './parsed-poll.ts';
 import { isInPayloadGap } from './payload-gap.ts';
-import { defersToHealthPolls, withHealthVitals } from './poller-precedence.ts';
 import { mayMissOverload } from './rough-rates.ts';
 import {
   checkPoll,
@@ -47,10 +45,7 @@ const NO_LOST_PATH: CacheState['upFrom'] = { ipv4: null, ipv6: null };
 const NO_FAMILIES: readonly Family[] = [];
 const NONE_FAILED: Readonly<Record<Family, boolean>> = { ipv4: false, ipv6: false };
 const FROM_CONFIG: VerdictSource = { kind: 'config' };
-const FROM_POLL: Readonly<Record<PollerName, VerdictSource>> = {
-  health: { kind: 'poll', poller: 'health' },
-  stat: { kind: 'poll', poller: 'stat' },
-};
+const FROM_POLL: VerdictSource = { kind: 'poll' };
 
 /** The only writer of a cache's state. It stays inside `CacheStates`, which hands it out as a `CacheState`. */
 export class TrackedCache implements CacheState {
@@ -69,7 +64,6 @@ export class TrackedCache implements CacheState {
   #familyLoss: FamilyLoss | null = null;
   /** The poll behind `firstHand`, and the families over which that has failed. */
   #lastFamily: Family = 'ipv4';
-  #lastPoller: PollerName = 'health';
   #hasFailed = NONE_FAILED;
   /** Null unless a protected cache is polled here or held. */
   #damping: Damping | null = null;
@@ -169,36 +163,38 @@ export class TrackedCache implements CacheState {
     if (isActive(hold, nowMs) && reasonOf(hold) === reason) this.#damped.hold = { ...hold, untilMs: nowMs };
   }
 
-  /** Stores a poll, and judges the cache by it unless a better poll outweighs it. Needs `acceptsPolls`. */
+  /** Stores a poll. A health poll also judges the cache, unless `fall` or `rise` needs more. Needs `acceptsPolls`. */
   record(poll: ParsedPoll, rules: PollingRules): PollEffect {
-    const [{ poller, family }, cache] = [poll, this.monitored];
+    const [{ family }, cache] = [poll, this.monitored];
     const isShared = rules.isShared && cache.status === 'REPORTED';
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
     const evaluation = this.polls.record(cache, poll, isShared && this.#mayHaveWaited(family));
-    const isOutdated = this.#isOutdated(poll);
-    if (poller === 'health') this.polls.wasOutdated = isOutdated;
-    const effective = withHealthVitals(this.polls, poller, evaluation);
+    const isBad = evaluation.kind === 'error' || evaluation.notAvailable;
+    if (poll.poller === 'stat') {
+      // Good stat polls are counted by `Statistics` instead.
+      if (isBad) this.markPolled(rules);
+      return NO_EFFECT;
+    }
     const previous = this.firstHand ?? this.verdict;
     const isInGap = isInPayloadGap(this, poll);
-    const cause = isInGap ? HEALTHY : checkPoll(cache, effective);
+    const cause = isInGap ? HEALTHY : checkPoll(cache, evaluation);
     const finding = isProtected(cache) ? { cache, family, cause, before: previous } : null;
     const decides =
-      !isOutdated &&
-      !defersToHealthPolls(this, poller, effective) &&
-      (finding === null ||
-        this.#damped.countPoll(
-          { ...finding, before: this.#baseline(family) },
-          this.phase === 'starting',
-          this.unproven.includes(family),
-        ));
+      finding === null ||
+      this.#damped.countPoll(
+        { ...finding, before: this.#baseline(family) },
+        this.phase === 'starting',
+        this.unproven.includes(family),
+      );
 
-    const isEnough = needsMorePolls(this) && this.#hasEnoughPolls(poll, evaluation, rules);
+    const isEnough = needsMorePolls(this) && this.#hasEnoughPolls(family, isBad, rules);
     if (isEnough && !isUpWithoutRate(this, family, cause, rules.protocol)) this.#endWait(rules, family);
     if (!decides) return NO_EFFECT;
 
     this.decisiveMs = poll.monotonicMs;
     this.#lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
-    this.polls.judgedStartMs[family] = startMs(poll);
+    this.polls.isJudged[family] = true;
+    this.#lastFamily = family;
     const verdict =
       finding === null
         ? verdictAfter(cache, family, isGood(cause), cause, previous, rules.protocol)
@@ -206,16 +202,18 @@ export class TrackedCache implements CacheState {
     if (!isShared) this.#keepUnproven((one) => one !== family);
     if (!isShared) return this.#publish(poll, verdict, NO_LOST_PATH);
     this.firstHand = verdict;
-    this.#lastFamily = family;
-    this.#lastPoller = poller;
     const hasFailed = evaluation.kind === 'error' && !isInGap;
     if (hasFailed !== this.#hasFailed[family]) this.#hasFailed = { ...this.#hasFailed, [family]: hasFailed };
     return NO_EFFECT;
   }
 
-  /** Notes that the statistics have had enough successful stat polls. */
+  /** Notes that the statistics have had enough stat polls, or that these fail. */
   markPolled(rules: PollingRules): void {
-    if (needsMorePolls(this)) this.#endWait(rules);
+    if (!needsMorePolls(this) || this.polls === NO_POLLS) return;
+    const { polls } = this;
+    polls.hasStatistics = true;
+    const isJudged = polls.isJudged[this.#lastFamily] && !polls.needsHealthPoll;
+    if (isJudged && !this.#awaitsOtherFamily(this.#lastFamily, rules)) this.#endWait(rules);
   }
 
   /** Takes the verdict from the polls of all monitors. A cache that Traffic Ops has taken out of service stays down. */
@@ -232,7 +230,7 @@ export class TrackedCache implements CacheState {
     if (isOwn && replacesOwn === undefined) {
       this.#reportedErrorShare = null;
       if (!isShared) return NO_EFFECT;
-      const poll = { family: this.#lastFamily, poller: this.#lastPoller, endMs };
+      const poll = { family: this.#lastFamily, endMs };
       return this.#publish(poll, this.firstHand ?? verdict, NO_LOST_PATH);
     }
     if (verdict.isAvailable && !this.acceptsPolls) this.#damping = null;
@@ -240,11 +238,7 @@ export class TrackedCache implements CacheState {
     this.#reportedErrorShare = received.errorShare ?? null;
     this.#lastPollMs = received.sharedTimes ?? received.lastPollMs;
     if (isOwn && replacesOwn !== undefined)
-      return this.#publish(
-        { family: replacesOwn.family, poller: 'health', endMs },
-        verdict,
-        replacesOwn.upFrom,
-      );
+      return this.#publish({ family: replacesOwn.family, endMs }, verdict, replacesOwn.upFrom);
     this.phase = nextPhase(this.phase, 'report');
     this.source = source;
     this.#setVerdict(verdict);
@@ -260,8 +254,7 @@ export class TrackedCache implements CacheState {
     this.firstHand &&= without(this.firstHand);
     this.decided &&= without(this.decided);
     if (this.verdict === null) return NO_EFFECT;
-    if (this.acceptsPolls)
-      return this.#publish({ family, poller: 'health', endMs }, without(this.verdict), NO_LOST_PATH);
+    if (this.acceptsPolls) return this.#publish({ family, endMs }, without(this.verdict), NO_LOST_PATH);
     this.#setVerdict(without(this.verdict));
     return NO_EFFECT;
   }
@@ -302,45 +295,28 @@ export class TrackedCache implements CacheState {
     return this.#damping;
   }
 
-  /**
-   * Returns true if the stored polls are enough for a local verdict: a bad result, or two good ones, since a
-   * rate needs two. Good stat polls are counted by `Statistics` instead; see `markPolled`.
-   */
-  #hasEnoughPolls(poll: ParsedPoll, evaluation: PollEvaluation, rules: PollingRules): boolean {
-    const { poller } = poll;
-    if (evaluation.kind === 'error' && this.#awaitsOtherFamily(poll, rules)) return false;
-    if (evaluation.kind === 'error' || evaluation.notAvailable)
-      return poller === rules.gatedBy || (rules.isShared && poller === 'health');
-    return poller === 'health' && rules.gatedBy === 'health' && this.polls.health.goodPolls >= 2;
+  /** Returns true if the polls are enough for an own verdict: a bad result, or two good ones, since a rate needs two. */
+  #hasEnoughPolls(family: Family, isBad: boolean, rules: PollingRules): boolean {
+    const { health, hasStatistics } = this.polls;
+    if (this.#awaitsOtherFamily(family, rules)) return false;
+    if (rules.gatedBy === 'stat') return hasStatistics || (isBad && rules.isShared);
+    return isBad || health.goodPolls >= 2;
   }
 
-  /** Returns true if the cache may be up over a family that has had no turn yet. In distributed mode, the rule waits for it. */
-  #awaitsOtherFamily({ poller, family }: ParsedPoll, { isShared, protocol }: PollingRules): boolean {
+  /** Returns true if a family has failed, and the other has had no turn yet. With groups, the state machine waits for it. */
+  #awaitsOtherFamily(family: Family, { isShared, protocol }: PollingRules): boolean {
     const other = family === 'ipv4' ? 'ipv6' : 'ipv4';
-    const isFirst = this.polls[poller].failures <= (this.monitored.protection?.fall ?? 1);
-    return (
-      !isShared &&
-      isFirst &&
-      isPolledOver(this.monitored, other, protocol) &&
-      this.polls.judgedStartMs[other] === -Infinity
-    );
+    const { health, isJudged } = this.polls;
+    const isFirst = health.failures > 0 && health.failures <= (this.monitored.protection?.fall ?? 1);
+    return !isShared && isFirst && isPolledOver(this.monitored, other, protocol) && !isJudged[other];
   }
 
   get #isAvailable(): boolean {
     return this.verdict?.isAvailable ?? false;
   }
 
-  /**
-   * Returns true if this poll was so slow that the verdict already comes from a newer poll by the other poller.
-   * Two health polls in a row are never both outdated, so a cache whose health polls all hang still goes down.
-   */
-  #isOutdated(poll: ParsedPoll): boolean {
-    if (poll.poller === 'health' && this.polls.wasOutdated) return false;
-    return judgedBy(this) !== poll.poller && startMs(poll) < this.polls.judgedStartMs[poll.family];
-  }
-
   #publish(
-    poll: Pick<ParsedPoll, 'family' | 'poller' | 'endMs'>,
+    poll: Pick<ParsedPoll, 'family' | 'endMs'>,
     verdict: Verdict,
     upFrom: CacheState['upFrom'],
   ): PollEffect {
@@ -358,7 +334,7 @@ export class TrackedCache implements CacheState {
     const { loss, event } = familyChange(this.#familyLoss, poll.family, this.verdict, verdict, buildEvent);
     this.#familyLoss = loss;
     this.upFrom = upFrom;
-    this.source = FROM_POLL[poll.poller];
+    this.source = FROM_POLL;
     this.#setVerdict(verdict);
     return hasChanged || event !== null
       ? { hasChanged, event: hasChanged ? buildEvent() : event }
@@ -386,9 +362,7 @@ export class TrackedCache implements CacheState {
       evaluation === null
         ? outOfService(monitored, this.verdict ?? DOWN)
         : judge(monitored, family, evaluation, null, protocol);
-    const event = this.#isAvailable
-      ? pollEvent(monitored, { family, poller: 'health', endMs: nowMs }, verdict)
-      : null;
+    const event = this.#isAvailable ? pollEvent(monitored, { family, endMs: nowMs }, verdict) : null;
     this.#setVerdict(verdict);
     return event;
   }

@@ -264,12 +264,13 @@ export class PollProcessor {
     decider.polled(poll, responseOf(result));
     this.#thresholds.review(states.polledLocally, result.monotonicMs, this.#intervalsMs.health);
     this.#firstFailures.review(state);
-    if (state.undecidedFamily !== null) this.#pollAgain(state, durationMs);
     if (poll.poller === 'stat') {
+      if (state.polls.needsHealthPoll) this.pollSoon(cache);
       // The statistics of a good answer take long, so `#handleQueued` records them in steps.
       if (outcome.kind === 'error') finish(this.#stats.record(poll, result.target.format));
       return;
     }
+    if (state.undecidedFamily !== null) this.#pollAgain(state, durationMs);
     const { verdict } = state;
     const { health } = state.polls;
     if (needsOtherFamily(poll, before, state)) this.#pollers.health.pollSoon(cache);

@@ -110,6 +110,7 @@ describe('a monitor with stat polls on demand', () => {
     const { monitoring, receive, poll, isOn, isUp, fillMemory } = start(t);
     receive(over('disk'));
     poll('stat');
+    poll('health');
     t.mock.timers.tick(1000);
     assert.deepEqual([isOn(), isUp(), monitoring.statDemand.memoryProblem], [true, false, null]);
     fillMemory();

@@ -67,7 +67,7 @@ export class FleetNews {
       const { name, state } = address.cache;
       resting.addOwnPoll(poll);
       if (state.decided !== null && resting.repeat(poll)) {
-        // `CacheStates` still notes which of its pollers has confirmed the verdict.
+        // The verdict still gets the time of the poll.
         const verdict = {
           verdict: state.decided,
           lastPollMs: observation.lastPollMs,

@@ -152,7 +152,7 @@ export interface ScheduledPoll extends PollEnd, Pick<ParsedPoll, 'cache' | 'fami
   readonly isUsable: boolean;
   /** True if it shows that the path to the cache is good enough. */
   readonly showsReach: boolean;
-  /** Null if other polls outweigh it. */
+  /** Null for a stat poll, and while `fall` or `rise` needs more polls. */
   readonly finding: Finding | null;
 }
 

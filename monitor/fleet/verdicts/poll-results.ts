@@ -53,7 +53,7 @@ export const scheduledPoll = (
   handshakeMs: poll.handshakeMs,
   isUsable: poll.outcome.kind === 'sample',
   showsReach: showsReach(state.monitored, poll),
-  finding: findingOf(state, poll, previous, rules),
+  finding: poll.poller === 'health' ? findingOf(state, poll, previous, rules) : null,
 });
 
 /** Returns true if a poll shows that the path to the cache is good enough. */
@@ -133,12 +133,11 @@ function failure(
 /** Returns the verdict that a cache would have with the status REPORTED. A reader may have a newer status. */
 function verdictInService(
   { monitored, firstHand, polls }: CacheState,
-  { family, poller, outcome }: ParsedPoll,
+  { family, outcome }: ParsedPoll,
   previous: Verdict | null,
   protocol: PollingProtocol,
 ): Verdict | null {
   if (monitored.status === 'REPORTED') return firstHand;
-  if (poller === 'stat') return null;
   const notAvailable = outcome.kind === 'sample' && outcome.sample.notAvailable;
   const evaluation = { ...lastEvaluation(polls), notAvailable, rawViolation: polls.rawViolation };
   return judge({ ...monitored, status: 'REPORTED' }, family, evaluation, previous, protocol);
