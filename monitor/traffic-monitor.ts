@@ -292,7 +292,6 @@ export class TrafficMonitor {
       healthIntervalMs: () => monitoring.applied?.caches.parameters.healthIntervalMs ?? 0,
       errors: () => this.#errors,
       garbageCollection: watchGarbageCollection(),
-      throttled: (poller) => monitoring.polling.costly.throttled(poller),
       recent: monitoring.polling.recent,
       secondOpinions: monitoring.extraPolls,
       monitorName: () => monitoring.self,

@@ -32,13 +32,13 @@ export class AnswerQueue {
     this.#budget = budget;
   }
 
-  /** Queues a result. Resolves to the CPU time of parsing and handling it, in ms. */
-  add(result: PollResult, handle: Handler): Promise<number> {
+  /** Queues a result. Resolves once it is handled. */
+  add(result: PollResult, handle: Handler): Promise<void> {
     const bytes = result.outcome.kind === 'answer' ? result.outcome.body.length : 0;
     const queued = new QueuedAnswer(result);
     if (!this.#budget.reserve(queued, bytes)) queued.evict();
     const slicer = bytes > HUGE_BYTES ? this.#huge : this.#usual;
-    return slicer.run(this.#read(queued, handle), queued).then(() => queued.cpuMs);
+    return slicer.run(this.#read(queued, handle), queued);
   }
 
   *#read(queued: QueuedAnswer, handle: Handler): Work {

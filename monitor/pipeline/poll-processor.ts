@@ -4,7 +4,7 @@ import { hasMoved } from '../../common/snapshot/cache-identity.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { finish, type Work } from '../../common/work.ts';
-import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
+import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { needsOtherFamily, retryDelayMs } from '../health/early-polls.ts';
 import { isLastSentPollRecent } from '../health/local-polls.ts';
@@ -20,8 +20,8 @@ import { statTarget } from '../poll/poll-targets.ts';
 import { RecentPolls } from '../stats/recent-polls.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';
+import { AnswerWarnings } from './answer-warnings.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
-import { CostlyCaches } from './costly-caches.ts';
 import { Crashes } from './crashes.ts';
 import { FirstFailures } from './first-failures.ts';
 import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
@@ -52,9 +52,6 @@ const FIRST_POLLS: Readonly<Record<PollerName, number>> = { health: 5, stat: 1 }
 /** Waking up costs as much as ten health polls, so these are sent in larger batches, even by a small monitor. */
 const SLOT_MS: Readonly<Record<PollerName, number>> = { health: 100, stat: 10 };
 
-/** The approximate CPU time of receiving a body that is cut off at `max_body_bytes`. */
-const CUT_OFF_COST_MS = 50;
-
 const OUT_OF_FILES =
   'caches cannot be polled: this process, or its host, has too many files open; raise its limit of open files (ulimit -n, LimitNOFILE)';
 
@@ -66,7 +63,7 @@ export class PollProcessor {
   };
   /** The latest health polls of each cache, for the web UI. */
   readonly recent = new RecentPolls();
-  readonly costly: CostlyCaches;
+  readonly #warnings: AnswerWarnings;
   readonly gzip = new GzipGuard();
   readonly #options: PollProcessorOptions;
   /** The two polls of a cache may get different payloads, which must not evict each other's shape. */
@@ -85,8 +82,8 @@ export class PollProcessor {
 
   constructor(options: PollProcessorOptions) {
     this.#options = options;
-    this.costly = new CostlyCaches(options.onWarning);
-    this.#stats = new StatRecorder({ ...options, costly: this.costly });
+    this.#warnings = new AnswerWarnings(options.onWarning);
+    this.#stats = new StatRecorder({ ...options, warnings: this.#warnings });
     this.#thresholds = new ThresholdWarnings(options.onWarning);
     this.#firstFailures = new FirstFailures(options.onWarning);
     this.#crashes = new Crashes({
@@ -126,7 +123,7 @@ export class PollProcessor {
       this.#shapes.stat.keepOnly(new Set());
     }
     const polled = new Set(own.map(({ cache }) => cache));
-    for (const perCache of [...Object.values(this.#shapes), this.recent, this.costly])
+    for (const perCache of [...Object.values(this.#shapes), this.recent, this.#warnings])
       perCache.keepOnly(polled);
     this.gzip.keepOnly(plan.monitoring.caches);
     return warnings;
@@ -172,11 +169,6 @@ export class PollProcessor {
   #parseNow(result: PollResult, poller: PollerName): void {
     try {
       this.#handle(parsePoll(result, poller, this.#shapes[poller]), result);
-      const { target, outcome } = result;
-      if (outcome.kind === 'failure' && outcome.failure.class === 'too_large')
-        this.#charge(target.cache, poller, CUT_OFF_COST_MS);
-      // A cheap poll pays off part of the debt.
-      else if (this.costly.debts[poller].has(target.cache)) this.#charge(target.cache, poller, 0);
     } catch (error) {
       // One cache's answer must not stop the polls of all the others.
       this.#options.onFault(error);
@@ -191,7 +183,6 @@ export class PollProcessor {
       .add(result, (outcome, queued) =>
         this.#handleQueued(toParsedPoll(queued, poller, outcome), queued, onArrival),
       )
-      .then((cpuMs) => this.#charge(cache, poller, cpuMs))
       .catch(onFault);
   }
 
@@ -204,14 +195,6 @@ export class PollProcessor {
     this.#handle(poll, result);
     if (poll.poller === 'stat' && poll.outcome.kind === 'sample')
       yield* this.#stats.record(poll, result.target.format);
-  }
-
-  #charge(cache: CacheName, poller: PollerName, cpuMs: number): void {
-    const pauseMs = this.costly.charge(cache, poller, cpuMs, monotonicNow());
-    // The first polls are never delayed, because the readiness gate waits for them.
-    const state = this.#options.states.get(cache);
-    if (pauseMs > 0 && state !== undefined && hasOwnVerdict(state))
-      this.#pollers[poller].pause(cache, pauseMs);
   }
 
   #handle(parsed: ParsedPoll, result: PollResult): void {
@@ -235,7 +218,7 @@ export class PollProcessor {
     const isEvicted = outcome.kind === 'failure' && outcome.failure.isEvicted === true;
     const reason = parsed.outcome.kind === 'error' ? parsed.outcome.reason : '';
     if (failure === 'too_large' || parsed.isTooLarge)
-      this.costly.warnOfSize(cache, poller, reason, isEvicted, result.monotonicMs);
+      this.#warnings.warnOfSize(cache, poller, reason, isEvicted, result.monotonicMs);
     let poll = parsed;
     // These failures are the monitor's fault, so a cache keeps its verdict for a while.
     if (failure === 'out_of_files' || isEvicted) {

@@ -8,13 +8,13 @@ import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Decider } from '../peers/decider.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import { sumResponses } from '../stats/traffic-counters.ts';
+import type { AnswerWarnings } from './answer-warnings.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
-import type { CostlyCaches } from './costly-caches.ts';
 
 export interface StatRecorderOptions {
   readonly states: CacheStates;
   readonly statistics: Statistics;
-  readonly costly: CostlyCaches;
+  readonly warnings: AnswerWarnings;
   readonly decider: Decider;
 }
 
@@ -41,13 +41,13 @@ export class StatRecorder {
     const polled = new Set(own.map(({ cache }) => cache));
     const polledElsewhere = new Set(others.map(({ cache }) => cache));
     const input = { config: monitoring, monitoredCaches, polled, polledElsewhere, crConfigServices };
-    const warnings = statistics.configure(input, Date.now());
+    const unmatched = statistics.configure(input, Date.now());
     // A rate between the counters of two different machines would be meaningless.
     for (const cache of replaced) {
       statistics.traffic.forgetOwn(cache);
       statistics.services.forgetOwn(cache, Date.now());
     }
-    return warnings;
+    return unmatched;
   }
 
   /** Drops the results of stat polls that have ended, because nothing would renew them. */
@@ -62,7 +62,7 @@ export class StatRecorder {
 
   /** Records a stat poll that `CacheStates` has already evaluated. */
   *record(parsed: ParsedPoll, format: string): Work {
-    const { states, statistics, costly, decider } = this.#options;
+    const { states, statistics, warnings, decider } = this.#options;
     const { cache, outcome, endMs, monotonicMs: polledMs, durationMs } = parsed;
     const state = states.get(cache);
     if (state === undefined || !isPolledLocally(state)) return;
@@ -82,7 +82,7 @@ export class StatRecorder {
     if (isEnough) states.markPolled(cache);
     decider.measured(cache);
     const omission = statistics.history.of(cache)?.truncationWarning ?? null;
-    if (omission !== null) costly.warn(cache, 'history', omission, polledMs);
+    if (omission !== null) warnings.warn(cache, 'history', omission, polledMs);
   }
 }
 

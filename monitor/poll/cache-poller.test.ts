@@ -94,15 +94,16 @@ describe('polling', { concurrency: true }, () => {
     );
   });
 
-  it('skips the ticks of a cache during its pause', async (t) => {
+  it('stops the polls of a dropped cache', async (t) => {
     const timers = new ManualTimers();
     const { poller, results } = pollerOf(t, { timers });
     const noop: Probe = { kind: 'noop', family: 'ipv4' };
-    poller.apply([target('costly', [noop]), target('usual', [noop])], pollOptions({ intervalMs: 100 }));
-    poller.pause(cacheName('costly'), 701);
-    await pass(poller, timers, 1000);
+    poller.apply([target('dropped', [noop]), target('usual', [noop])], pollOptions({ intervalMs: 100 }));
+    await pass(poller, timers, 300);
+    poller.drop(cacheName('dropped'));
+    await pass(poller, timers, 700);
     const polls = (name: string) => results.filter((result) => result.target.cache === name).length;
-    assert.deepEqual([polls('costly'), polls('usual')], [3, 10]);
+    assert.deepEqual([polls('dropped'), polls('usual')], [3, 10]);
   });
 
   it('reports whether any poll is running', async (t) => {

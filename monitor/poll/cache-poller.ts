@@ -100,8 +100,6 @@ interface PolledTarget {
   running: boolean;
   /** Ticks missed since the running poll started. */
   missedTicks: number;
-  /** Ticks are skipped until this time on the clock of the timers; 0 if not paused. */
-  pausedUntilMs: number;
   /** True from a closed connection until the poll for it. */
   hasClosed: boolean;
   /** Closed connections are ignored until this time on the clock of the timers. */
@@ -141,7 +139,6 @@ export class CachePoller {
         tick: 0,
         running: false,
         missedTicks: 0,
-        pausedUntilMs: 0,
         hasClosed: false,
         ignoresClosesUntilMs: 0,
       }),
@@ -164,10 +161,9 @@ export class CachePoller {
     this.#loop.apply(targets, options);
   }
 
-  /** Skips the ticks of a cache for this long. They count neither as due nor as missed. */
-  pause(cache: CacheName, pauseMs: number): void {
-    const polled = this.#loop.states.get(cache);
-    if (polled !== undefined) polled.pausedUntilMs = this.#timers.now() + pauseMs;
+  /** Stops the polls of one cache. */
+  drop(cache: CacheName): void {
+    this.#loop.remove(cache);
   }
 
   /** Makes the next polls of a cache use new connections. */
@@ -216,7 +212,6 @@ export class CachePoller {
       polled.missedTicks++;
       return;
     }
-    if (polled.pausedUntilMs > 0 && this.#timers.now() < polled.pausedUntilMs) return;
     this.#options.ticks?.started(lateMs);
     this.#poll(polled, polled.tick++ % polled.target.probes.length);
   }

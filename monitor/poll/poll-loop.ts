@@ -52,7 +52,7 @@ export class PollLoop<
       const target = wanted.get(name);
       if (hasSameOptions && target !== undefined && driver.isSame(target, state.target))
         state.target = target;
-      else this.#remove(name);
+      else this.remove(name);
     }
     const schedule = (hasSameOptions ? this.#schedule : null) ?? this.#restart(options);
     for (const [name, target] of wanted) {
@@ -102,7 +102,7 @@ export class PollLoop<
     return schedule;
   }
 
-  #remove(name: string): void {
+  remove(name: string): void {
     const state = this.#states.get(name);
     if (state === undefined) return;
     this.#driver.close(state);

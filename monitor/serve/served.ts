@@ -17,7 +17,6 @@ import type { Blindness } from '../fleet/verdicts/blindness.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { EventRing } from '../health/events.ts';
-import type { PollerName } from '../health/parsed-poll.ts';
 import type { MonitorStarts } from '../history/causes/monitor-starts.ts';
 import type { CdnHistory } from '../history/cdn-history.ts';
 import type { RouterActivity } from '../history/router-activity.ts';
@@ -130,8 +129,6 @@ export interface Served {
   readonly healthIntervalMs: () => number;
   readonly errors: () => number;
   readonly garbageCollection: () => GarbageCollection;
-  /** Returns the number of caches that are polled less often because their responses cost too much. */
-  readonly throttled: (poller: PollerName) => number;
   readonly recent: RecentPolls;
   /** Polls of caches that another group cannot reach. */
   readonly secondOpinions: ServedSecondOpinions;

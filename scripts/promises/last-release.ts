@@ -3,6 +3,7 @@ export const lastRelease = 'd0245cf3';
 
 /** The public names that have gone since then. The changelog gives the replacement of each. */
 export const removedNames: readonly string[] = [
+  'metric: tm_caches_throttled',
   'npm script: api:up',
   'npm script: dashboards',
   'npm script: e2e:continents',

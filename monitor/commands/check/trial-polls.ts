@@ -80,7 +80,7 @@ export async function pollUntilJudged(options: TrialOptions): Promise<CacheState
           pending.set(cache, polls + 1);
           if (!isEnough(state, (polls + 1) / probes.length)) return;
           pending.delete(cache);
-          poller.pause(cache, Number.POSITIVE_INFINITY);
+          poller.drop(cache);
           if (pending.size === 0) resolve();
         } catch (error) {
           reject(error);

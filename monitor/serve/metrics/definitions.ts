@@ -185,7 +185,6 @@ export const METRICS = {
   tm_polls_missed_total: counter('Skipped polls.', 'poller', 'reason'),
   tm_poll_lateness_seconds: histogram('Delay before a scheduled poll starts.', 'poller'),
   tm_polls_for_other_groups_total: counter('Checks and second opinions on caches that others poll.'),
-  tm_caches_throttled: gauge('Caches polled less often because of their CPU cost.', 'poller'),
   tm_poll_interval_seconds: gauge('Health poll interval.'),
 
   tm_snapshot_age_seconds: gauge('Time since the snapshot was last received, confirmed or read from backup.'),

@@ -156,7 +156,6 @@ export function monitorState(
     peerTraffic: requestCounters.peers.collect(),
     polls: new Map(pollers.map((poller) => [poller, pollCounters[poller]])),
     pollsForOthers: served.secondOpinions.total,
-    throttled: served.throttled,
     pollIntervalMs: served.healthIntervalMs(),
     snapshot: served.snapshot(),
     names: served.names(),

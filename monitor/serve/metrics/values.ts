@@ -73,8 +73,6 @@ export interface MonitorState extends CountedCaches {
   readonly polls: ReadonlyMap<PollerName, PollCounters>;
   /** The number of second opinions given to other groups. */
   readonly pollsForOthers: number;
-  /** Returns the number of throttled caches. Default: 0. */
-  readonly throttled?: (poller: PollerName) => number;
   readonly pollIntervalMs: number;
   readonly snapshot: Snapshot | null;
   readonly differingFiles: number;
@@ -191,7 +189,6 @@ export function metricValues(monitor: MonitorState, counts = countCaches(monitor
     ),
     tm_poll_lateness_seconds: perPoller(({ lateness }, poller) => histogramValues(lateness, { poller })),
     tm_polls_for_other_groups_total: one(monitor.pollsForOthers),
-    tm_caches_throttled: perPoller((_, poller) => one(monitor.throttled?.(poller) ?? 0, { poller })),
     tm_poll_interval_seconds: one(monitor.pollIntervalMs / 1000),
 
     tm_snapshot_age_seconds: acceptedAt === null ? [] : one(ageSeconds(nowMs, acceptedAt)),
