@@ -17,7 +17,7 @@ import {
   SinglePolls,
   type SinglePollsOptions,
 } from '../pipeline/single-polls.ts';
-import { StepChecks } from '../pipeline/step-checks.ts';
+import { REPEAT_MS, StepChecks } from '../pipeline/step-checks.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import type { FetchOutcome } from '../poll/fetch-outcome.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
@@ -250,8 +250,8 @@ export class ExtraPolls {
       if (!entry.isRunning) return;
       if (parsed.kind === 'error') connection.reconnect();
       this.#options.gzip?.record(result, parsed.kind === 'sample');
-      const poll = this.#stepChecks.review(entry, toParsedPoll(result, 'health', parsed), intervalMs, send);
-      if (poll === null) return;
+      const poll = this.#stepChecks.review(entry, toParsedPoll(result, 'health', parsed), intervalMs);
+      if (poll === null) return void setTimeout(send, REPEAT_MS).unref();
       this.#running--;
       entry.isRunning = false;
       const evaluation = polls.record(monitored, poll);

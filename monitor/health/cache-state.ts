@@ -2,6 +2,7 @@
 
 import type { GroupName } from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import type { Undecided } from './damping.ts';
 import { reachedFrom } from './findings.ts';
 import type { Hold } from './hold.ts';
 import type { PollResults } from './local-polls.ts';
@@ -34,8 +35,8 @@ export interface CacheState {
   readonly errorShare: number | null;
   /** The latest hold, which may have ended. */
   readonly hold: Hold | null;
-  /** The family that needs more polls in a row to change the verdict. Normally null. */
-  readonly undecidedFamily: Family | null;
+  /** Set while it takes more polls in a row to change the verdict. */
+  readonly undecided: Undecided | null;
   /** Returns true if `health.fall` lets the next poll over a family fail without consequences. */
   toleratesFailure(family: Family): boolean;
 }

@@ -34,6 +34,12 @@ export interface Finding {
   readonly before: Verdict | null;
 }
 
+/** A change that needs `polls` polls in a row over one family: `fall` on the way down, and `rise` on the way back. */
+export interface Undecided {
+  readonly family: Family;
+  readonly polls: number;
+}
+
 export const levelOf = (cause: PollCause): Level =>
   isGood(cause) ? PASSED : isOverload(cause) ? OVERLOADED : FAILED;
 
@@ -48,9 +54,9 @@ export class Damping {
     this.hold = hold;
   }
 
-  /** The family whose latest poll was too little to change the verdict, or null if there is none. */
-  get undecidedFamily(): Family | null {
-    return this.#ipv4.isUndecided ? 'ipv4' : this.#ipv6.isUndecided ? 'ipv6' : null;
+  /** Null unless the latest poll over a family was too little to change the verdict. */
+  get undecided(): Undecided | null {
+    return this.#ipv4.undecided ?? this.#ipv6.undecided;
   }
 
   /**
@@ -67,14 +73,15 @@ export class Damping {
     const isRequest = cause.kind === 'not-available';
     const isAnswer = to !== FAILED && cause.kind !== 'poll-failed';
     const isFirstAnswer = isAnswer && (isStarting || (!polls.hasDecided && to > from));
-    const [wasUndecided, level] = [polls.isUndecided, polls.level(from)];
+    const [wasUndecided, level] = [polls.undecided !== null, polls.level(from)];
     const isEnough = polls.counts(level, to, cache.protection);
-    polls.isUndecided = !isEnough && !isRequest && !isFirstAnswer && !(hasMoved && to === FAILED);
+    const decides = isEnough || isRequest || isFirstAnswer || (hasMoved && to === FAILED);
+    polls.undecided = decides ? null : { family, polls: cache.protection[to < level ? 'fall' : 'rise'] };
     // A cache that has just lost one family need not fail `fall` more polls over the other.
-    if (wasUndecided && !polls.isUndecided && to < level)
+    if (wasUndecided && decides && to < level)
       this.#pollsOver(family === 'ipv4' ? 'ipv6' : 'ipv4').continueFrom(polls);
-    if (!polls.isUndecided) polls.hasDecided = !isRequest;
-    return !polls.isUndecided;
+    if (decides) polls.hasDecided = !isRequest;
+    return decides;
   }
 
   /** Forgets the polls over families that are no longer polled, which would stay undecided. */
@@ -110,7 +117,7 @@ export class Damping {
 class FamilyPolls extends Streak {
   /** False until a poll has decided. Until then one answer is enough to come up, but it takes `fall` failures. */
   hasDecided = false;
-  isUndecided = false;
+  undecided: Undecided | null = null;
 
   /** Returns the level that the next poll is compared with. */
   level(served: Level): Level {

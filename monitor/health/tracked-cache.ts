@@ -132,8 +132,8 @@ export class TrackedCache implements CacheState {
     return this.#damping?.hold ?? null;
   }
 
-  get undecidedFamily(): Family | null {
-    return this.#damping?.undecidedFamily ?? null;
+  get undecided(): CacheState['undecided'] {
+    return this.#damping?.undecided ?? null;
   }
 
   toleratesFailure(family: Family): boolean {
@@ -286,7 +286,7 @@ export class TrackedCache implements CacheState {
     const isHeld = isActive(this.hold, this.polls.health.last?.endMs ?? Infinity);
     if (isHeld && (evadesHold('ipv4') || evadesHold('ipv6'))) return;
     const { maxHoldMs = 0, maxErrorPercent = 0 } = this.monitored.protection ?? {};
-    if (this.undecidedFamily === null && (maxHoldMs + maxErrorPercent === 0 || hasAskedPeers()))
+    if (this.undecided === null && (maxHoldMs + maxErrorPercent === 0 || hasAskedPeers()))
       this.phase = nextPhase(this.phase, 'enough-polls');
   }
 

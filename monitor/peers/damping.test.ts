@@ -63,7 +63,7 @@ describe('health.fall 3 and health.rise 2', () => {
     const cdn = start({ hasIpv6: true }).set(['a0'], { answer: 'dead' });
     const state = cdn.first.states.get(cacheName('a0'));
     const open: unknown[] = [];
-    cdn.run(6, () => open.push(state?.undecidedFamily));
+    cdn.run(6, () => open.push(state?.undecided?.family ?? null));
     assert.deepEqual(open, ['ipv4', 'ipv4', 'ipv4', 'ipv4', 'ipv6', null]);
   });
 
@@ -71,9 +71,9 @@ describe('health.fall 3 and health.rise 2', () => {
     const answer = (_: string, family: string) => (family === 'ipv6' ? 'dead' : 'good');
     const cdn = start({ hasIpv6: true }).set(['a0'], { answer }).run(2);
     const state = cdn.first.states.get(cacheName('a0'));
-    assert.equal(state?.undecidedFamily, 'ipv6');
+    assert.equal(state?.undecided?.family, 'ipv6');
     cdn.configure(['a0'], { hasIpv6: false });
-    assert.equal(state?.undecidedFamily, null);
+    assert.equal(state?.undecided, null);
   });
 
   for (const [answer, seconds, down] of [

@@ -1,9 +1,8 @@
-import type { CacheName } from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../health/cache-state.ts';
-import type { CacheStates } from '../health/cache-states.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import { isRefusal } from '../poll/fetch-failure.ts';
+import type { FollowUp } from '../poll/wanted-polls.ts';
 
 /** A crashed cache gets this many more polls, spread over one interval. */
 const RESTART_POLLS = 4;
@@ -33,16 +32,8 @@ interface Series {
   phase: 'retrying' | 'failing' | 'over';
   /** The time of the last sign of a crash. */
   latestMs: number;
-}
-
-export interface CrashesOptions {
-  readonly states: Pick<CacheStates, 'get'>;
-  /** True in distributed mode. In legacy mode every refusal counts, as in the Go monitor. */
-  readonly retriesInLoops: boolean;
-  /** Returns the time between two health polls. */
-  readonly intervalMs: () => number;
-  /** Sends a health poll; without a family, over the next one. */
-  readonly pollSoon: (cache: CacheName, family: Family | undefined) => void;
+  /** The end of its retries, or of the wait for a restart. */
+  untilMs: number;
 }
 
 /**
@@ -50,16 +41,18 @@ export interface CrashesOptions {
  * crash. In a crash loop they would make the verdict flap, so there are none, and a refusal is retried.
  */
 export class Crashes {
-  readonly #options: CrashesOptions;
+  /** The time between two health polls. */
+  intervalMs = 0;
+  readonly #retriesInLoops: boolean;
   readonly #series = new WeakMap<CacheState, Series>();
 
-  constructor(options: CrashesOptions) {
-    this.#options = options;
+  /** @param retriesInLoops false in legacy mode, where every refusal counts, as in the Go monitor */
+  constructor(retriesInLoops: boolean) {
+    this.#retriesInLoops = retriesInLoops;
   }
 
   /** Takes a close that may mean a crash. Returns true if the cache should be polled now; otherwise it prolongs the loop. */
-  closed(cache: CacheName, nowMs: number): boolean {
-    const state = this.#options.states.get(cache);
+  closed(state: CacheState | undefined, nowMs: number): boolean {
     const series = state && this.#seriesOf(state, nowMs);
     if (series === undefined || series.crashes < MAX_CRASHES) return true;
     series.latestMs = nowMs;
@@ -78,60 +71,50 @@ export class Crashes {
     }
     const isRefused = isRefusal(outcome.failure);
     if (series !== undefined && series.phase !== 'over') series.latestMs = monotonicMs;
-    else if ((isRefused || followsClose) && failing[probe.family] === null && health.goodPolls > 0) {
-      series = this.#addCrash(state, series, result);
-      const retries = state.toleratesFailure(probe.family) ? RETRIES_WITH_FALL : RETRIES;
-      if (series.phase === 'retrying') this.#retry(series, result, retries);
-      else if (isRefused && series.crashes <= MAX_CRASHES) this.#awaitRestart(result, RESTART_POLLS);
-    }
+    else if ((isRefused || followsClose) && failing[probe.family] === null && health.goodPolls > 0)
+      series = this.#addCrash(state, series, result, isRefused);
+    if (series?.phase === 'retrying' && monotonicMs >= series.untilMs) series.phase = 'failing';
     return !isRefused || series?.phase !== 'retrying';
+  }
+
+  /** Returns the next retry, or the next look for the restart. Call it after each health poll. */
+  followUp(state: CacheState, { target, monotonicMs }: PollResult): FollowUp | null {
+    const series = this.#series.get(state);
+    if (series === undefined) return null;
+    const leftMs = series.untilMs - monotonicMs;
+    if (series.phase === 'retrying')
+      return { afterMs: Math.min(target.timeoutMs / 2, leftMs), family: series.family };
+    const { ipv4, ipv6 } = state.polls.failing;
+    const afterMs = this.intervalMs / RESTART_POLLS;
+    if (leftMs <= 0 || series.crashes > MAX_CRASHES || (ipv4 ?? ipv6) === null) return null;
+    // The polls of `health.fall` come first.
+    if (state.undecided !== null) series.untilMs = monotonicMs + this.intervalMs + afterMs / 2;
+    const family = ipv6 === null ? 'ipv4' : ipv4 === null ? 'ipv6' : null;
+    return leftMs > afterMs / 2 ? { afterMs, family } : null;
   }
 
   #seriesOf(state: CacheState, nowMs: number): Series | undefined {
     const series = this.#series.get(state);
-    const isCurrent = series && nowMs - series.latestMs < CALM_INTERVALS * this.#options.intervalMs();
+    const isCurrent = series && nowMs - series.latestMs < CALM_INTERVALS * this.intervalMs;
     return isCurrent ? series : undefined;
   }
 
-  #addCrash(state: CacheState, before: Series | undefined, result: PollResult): Series {
-    const { probe, followsClose, monotonicMs } = result;
-    const { retriesInLoops, intervalMs } = this.#options;
+  #addCrash(state: CacheState, before: Series | undefined, result: PollResult, isRefused: boolean): Series {
+    const { probe, target, followsClose, monotonicMs } = result;
     const { crashes = 0, latestMs = Number.NEGATIVE_INFINITY } = before ?? {};
-    const isRepeat = !followsClose && monotonicMs - latestMs < REPEAT_INTERVALS * intervalMs();
+    const isRepeat = !followsClose && monotonicMs - latestMs < REPEAT_INTERVALS * this.intervalMs;
     const isLoop = isRepeat || crashes >= MAX_CRASHES;
+    const isRetried = isLoop && this.#retriesInLoops;
+    const retries = state.toleratesFailure(probe.family) ? RETRIES_WITH_FALL : RETRIES;
+    const restartMs = isRefused && !isLoop ? this.intervalMs : 0;
     const series: Series = {
       crashes: isLoop ? Infinity : crashes + 1,
       family: probe.family,
-      phase: isLoop && retriesInLoops ? 'retrying' : 'failing',
+      phase: isRetried ? 'retrying' : 'failing',
       latestMs: monotonicMs,
+      untilMs: monotonicMs + (isRetried ? (retries * target.timeoutMs) / 2 : restartMs),
     };
     this.#series.set(state, series);
     return series;
-  }
-
-  /** The last retry counts. */
-  #retry(series: Series, crash: PollResult, retries: number): void {
-    const pollAgain = (): void => {
-      if (series.phase === 'over') return;
-      if (retries > 1) this.#retry(series, crash, retries - 1);
-      else series.phase = 'failing';
-      this.#options.pollSoon(crash.target.cache, series.family);
-    };
-    setTimeout(pollAgain, crash.target.timeoutMs / 2).unref();
-  }
-
-  /** It waits while `health.fall` or `health.rise` sends polls, which must keep their distance. */
-  #awaitRestart(crash: PollResult, polls: number): void {
-    const { states, intervalMs, pollSoon } = this.#options;
-    const { cache } = crash.target;
-    const pollAgain = (): void => {
-      const state = states.get(cache);
-      const { ipv4 = null, ipv6 = null } = state?.polls.failing ?? {};
-      if (ipv4 === null && ipv6 === null) return;
-      const isDecided = state?.undecidedFamily === null;
-      if (isDecided) pollSoon(cache, ipv6 === null ? 'ipv4' : ipv4 === null ? 'ipv6' : undefined);
-      if (polls > 1) this.#awaitRestart(crash, isDecided ? polls - 1 : polls);
-    };
-    setTimeout(pollAgain, intervalMs() / RESTART_POLLS).unref();
   }
 }

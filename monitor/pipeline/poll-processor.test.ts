@@ -85,13 +85,13 @@ it('a cache is down if it could not be polled over either family for longer than
 it('a cache that fails over one family is polled over the other immediately: it may be dead', async (t) => {
   t.mock.method(net, 'connect', refused);
   const { polling, states, apply } = pollingOf(t);
-  const pollSoon = t.mock.method(CachePoller.prototype, 'pollSoon');
+  const follow = t.mock.method(CachePoller.prototype, 'follow');
   apply(at('192.0.2.1', '2001:db8::1'), { intervalMs: 500 });
   for (const family of ['ipv4', 'ipv6'] as const) states.record(goodPoll({ family }));
   await until('it was polled twice', () => polling.recent.of(edge1).length === 2);
   const [first, second] = polling.recent.of(edge1);
   assert.deepEqual([first?.isAvailable, second?.isAvailable], [true, false]);
-  assert.deepEqual(pollSoon.mock.calls[0]?.arguments, [edge1]);
+  assert.deepEqual(follow.mock.calls[0]?.arguments, [edge1, { afterMs: 0, family: null }]);
 });
 
 it('a refused connection counts immediately in legacy mode', async (t) => {
@@ -150,20 +150,19 @@ describe('a report of other monitors on a cache', () => {
 it('a cache is polled again after a part of the interval until health.fall has decided', async (t) => {
   t.mock.method(net, 'connect', refused);
   const { polling, states, apply } = pollingOf(t);
-  const timers = t.mock.method(globalThis, 'setTimeout');
+  const follow = t.mock.method(CachePoller.prototype, 'follow', () => {});
   apply(at('192.0.2.1'), { intervalMs: 3_600_000, protection: { 'health.fall': 3 } });
-  // The real delay is a quarter of the interval, minus the duration of the poll.
-  const retries = () => timers.mock.calls.filter(({ arguments: [run] }) => run?.name === 'poll');
-  polling.pollSoon(edge1, 'ipv4');
-  for (const count of [1, 2]) {
-    await until('the poll has failed', () => retries().length === count);
-    const [run, delayMs = 0] = retries().at(-1)?.arguments ?? [];
-    assert.ok(delayMs > 800_000 && delayMs <= 900_000, `${delayMs} ms`);
+  for (const count of [1, 2, 3]) {
     assert.equal(states.get(edge1)?.verdict, null);
-    run?.();
+    polling.pollSoon(edge1, 'ipv4');
+    await until('the poll has failed', () => follow.mock.callCount() === count);
   }
-  await until('the cache is down', () => states.get(edge1)?.verdict?.isAvailable === false);
-  assert.equal(retries().length, 2);
+  assert.equal(states.get(edge1)?.verdict?.isAvailable, false);
+  // The delay is a quarter of the interval, minus the duration of the poll.
+  const delays = follow.mock.calls.map(
+    ({ arguments: [, next] }) => next && Math.ceil(next.afterMs / 100_000),
+  );
+  assert.deepEqual(delays, [9, 9, null]);
 });
 
 it('stat polls measure 5xx from the delivery services if the payload has no totals', async (t) => {

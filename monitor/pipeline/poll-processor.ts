@@ -6,7 +6,6 @@ import { monotonicNow } from '../../common/time.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import { needsOtherFamily, retryDelayMs } from '../health/early-polls.ts';
 import { isLastSentPollRecent } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { type ParsedPoll, type PollerName, wholeMs } from '../health/parsed-poll.ts';
@@ -17,6 +16,7 @@ import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.
 import { GzipGuard } from '../poll/gzip-guard.ts';
 import { PollCounters, type PollFailure } from '../poll/poll-counters.ts';
 import { statTarget } from '../poll/poll-targets.ts';
+import type { FollowUp } from '../poll/wanted-polls.ts';
 import { RecentPolls } from '../stats/recent-polls.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';
@@ -24,9 +24,10 @@ import { AnswerWarnings } from './answer-warnings.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import { Crashes } from './crashes.ts';
 import { FirstFailures } from './first-failures.ts';
+import { followUpOf } from './follow-ups.ts';
 import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
 import { StatRecorder } from './stat-recorder.ts';
-import { StepChecks } from './step-checks.ts';
+import { REPEAT_MS, StepChecks } from './step-checks.ts';
 import { ThresholdWarnings } from './threshold-warnings.ts';
 
 export interface PollProcessorOptions {
@@ -86,12 +87,7 @@ export class PollProcessor {
     this.#stats = new StatRecorder({ ...options, warnings: this.#warnings });
     this.#thresholds = new ThresholdWarnings(options.onWarning);
     this.#firstFailures = new FirstFailures(options.onWarning);
-    this.#crashes = new Crashes({
-      states: options.states,
-      retriesInLoops: options.decider.isShared,
-      intervalMs: () => this.#intervalsMs.health,
-      pollSoon: (cache, family) => this.pollSoon(cache, family),
-    });
+    this.#crashes = new Crashes(options.decider.isShared);
     this.#pollers = { health: this.#newPoller('health'), stat: this.#newPoller('stat') };
   }
 
@@ -108,6 +104,7 @@ export class PollProcessor {
     const limits = { accept: settings.httpPollingFormat, maxBodyBytes: settings.maxBodyBytes };
     const { healthIntervalMs, healthKeepAlive, statIntervalMs, statKeepAlive } = parameters;
     this.#intervalsMs = { health: healthIntervalMs, stat: statIntervalMs };
+    this.#crashes.intervalMs = healthIntervalMs;
     this.#size = own.length;
     this.#isStopped = false;
     const cachegroups = new Set(plan.health.monitoredCaches.map(({ server }) => server.cachegroup));
@@ -156,7 +153,8 @@ export class PollProcessor {
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
       ticks: this.counters[poller],
       pathTo: (cache) => decider.pathTo(cache),
-      onClose: poller === 'health' ? (cache) => this.#crashes.closed(cache, monotonicNow()) : undefined,
+      onClose:
+        poller === 'health' ? (cache) => this.#crashes.closed(states.get(cache), monotonicNow()) : undefined,
       retriesErrors: (cache, family) =>
         decider.isShared && states.get(cache)?.toleratesFailure(family) !== true,
       onRetry:
@@ -231,51 +229,50 @@ export class PollProcessor {
         return;
       poll = { ...poll, isUnsent: true };
     }
-    if (state === undefined || (poller === 'health' && !this.#crashes.polled(state, result))) return;
-    const checked = this.#stepChecks.review(state, poll, this.#intervalsMs.health, () =>
-      this.pollSoon(cache, poll.family),
-    );
-    if (checked !== null) this.#record(state, checked, result);
+    if (state === undefined) return;
+    if (poller === 'stat') this.#recordStatPoll(state, poll, result);
+    else {
+      const next = this.#recordHealthPoll(state, poll, result);
+      const afterCrash = this.#crashes.followUp(state, result);
+      this.#pollers.health.follow(cache, next ?? afterCrash);
+    }
   }
 
-  /** Updates the verdict of a cache with a poll. */
-  #record(state: CacheState, poll: ParsedPoll, result: PollResult): void {
-    const { states, decider, notifyPeers } = this.#options;
+  /** Updates the verdict on a cache. Returns the early poll that this needs. */
+  #recordHealthPoll(state: CacheState, parsed: ParsedPoll, result: PollResult): FollowUp | null {
+    if (!this.#crashes.polled(state, result)) return null;
+    const poll = this.#stepChecks.review(state, parsed, this.#intervalsMs.health);
+    if (poll === null) return { afterMs: REPEAT_MS, family: parsed.family };
     const { cache, outcome, endMs, durationMs } = poll;
     const before = state.firstHand ?? state.verdict;
-    if (states.record(poll)) notifyPeers();
-    decider.polled(poll, responseOf(result));
-    this.#thresholds.review(states.polledLocally, result.monotonicMs, this.#intervalsMs.health);
-    this.#firstFailures.review(state);
-    if (poll.poller === 'stat') {
-      if (state.polls.needsHealthPoll) this.pollSoon(cache);
-      // The statistics of a good answer take long, so `#handleQueued` records them in steps.
-      if (outcome.kind === 'error') finish(this.#stats.record(poll, result.target.format));
-      return;
-    }
-    if (state.undecidedFamily !== null) this.#pollAgain(state, durationMs);
-    const { verdict } = state;
+    this.#record(state, poll, result);
     const { health } = state.polls;
-    if (needsOtherFamily(poll, before, state)) this.#pollers.health.pollSoon(cache);
     // Once a failure counts, a skipped poll would only delay the cache's return.
-    if (outcome.kind === 'error' && state.undecidedFamily === null)
-      this.#pollers.health.keepRegularPoll(cache);
+    if (outcome.kind === 'error' && state.undecided === null) this.#pollers.health.keepRegularPoll(cache);
     this.recent.record(cache, {
       timeMs: endMs,
-      isAvailable: verdict?.isAvailable ?? false,
+      isAvailable: state.verdict?.isAvailable ?? false,
       isAnswered: outcome.kind === 'sample',
       loadAverage: state.monitored.hasNoPayload ? null : (health.vitals?.loadAverage ?? 0),
       kbpsOut: health.vitals?.kbpsOut ?? 0,
       durationMs: wholeMs(durationMs, poll.serviceMs),
     });
+    return followUpOf(state, poll, before, this.#intervalsMs.health);
   }
 
-  /** Sends an early health poll, unless a regular one has decided by then. */
-  #pollAgain(state: CacheState, durationMs: number): void {
-    const poll = (): void => {
-      if (state.undecidedFamily !== null) this.pollSoon(state.monitored.name, state.undecidedFamily);
-    };
-    setTimeout(poll, retryDelayMs(state.monitored, this.#intervalsMs.health, durationMs)).unref();
+  #recordStatPoll(state: CacheState, poll: ParsedPoll, result: PollResult): void {
+    this.#record(state, poll, result);
+    if (state.polls.needsHealthPoll) this.pollSoon(poll.cache);
+    // The statistics of a good answer take long, so `#handleQueued` records them in steps.
+    if (poll.outcome.kind === 'error') finish(this.#stats.record(poll, result.target.format));
+  }
+
+  #record(state: CacheState, poll: ParsedPoll, result: PollResult): void {
+    const { states, decider, notifyPeers } = this.#options;
+    if (states.record(poll)) notifyPeers();
+    decider.polled(poll, responseOf(result));
+    this.#thresholds.review(states.polledLocally, result.monotonicMs, this.#intervalsMs.health);
+    this.#firstFailures.review(state);
   }
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { needsMorePolls } from '../health/cache-state.ts';
 import { goodPoll, monitoredCache, networkInterface, sampleOf } from '../health/testing/builders.ts';
 import { statesOf } from '../health/testing/watched-states.ts';
@@ -28,7 +28,7 @@ const limitedCache = (historyPolls = 1) =>
 const counterAt = (gigabits: number): bigint => BigInt(Math.round(1e13 + gigabits * 125e6));
 
 /** Polls for two minutes. Returns the number of repetitions, and the verdicts from the first that routers get. */
-function polled(t: TestContext, { sent, stepMs, intervalMs, startMs, historyPolls = 1, isStamped }: Link) {
+function polled({ sent, stepMs, intervalMs, startMs, historyPolls = 1, isStamped }: Link) {
   const states = statesOf(limitedCache(historyPolls));
   const checks = new StepChecks();
   const verdicts: { ms: number; isUp: boolean }[] = [];
@@ -38,9 +38,9 @@ function polled(t: TestContext, { sent, stepMs, intervalMs, startMs, historyPoll
     const eth0 = counterAt(sent(readMs - (readMs % stepMs)));
     const sample = sampleOf({ sent: { eth0 }, timestampMs: isStamped ? readMs : null });
     const parsed = goodPoll({ endMs, durationMs: 4 }, sample);
-    const checked = checks.review(states.of(), parsed, intervalMs, () => repeats++);
+    const checked = checks.review(states.of(), parsed, intervalMs);
     if (checked === null) {
-      t.mock.timers.tick(170);
+      repeats++;
       poll(endMs + 170);
       return;
     }
@@ -65,20 +65,18 @@ function* links(isStamped: boolean) {
 
 for (const isStamped of [false, true]) {
   describe(`${isStamped ? 'dated' : 'live'} counters that move in steps`, () => {
-    it('never take a cache at 65 % down', (t) => {
-      t.mock.timers.enable({ apis: ['setTimeout'] });
+    it('never take a cache at 65 % down', () => {
       for (const link of links(isStamped)) {
-        const { verdicts } = polled(t, { ...link, sent: steady(6.5) });
+        const { verdicts } = polled({ ...link, sent: steady(6.5) });
         const isRight = verdicts.length > 5 && verdicts.every(({ isUp }) => isUp);
         assert.ok(isRight, JSON.stringify([link, verdicts.find(({ isUp }) => !isUp)]));
       }
     });
 
-    it('never bring a full cache back', (t) => {
-      t.mock.timers.enable({ apis: ['setTimeout'] });
+    it('never bring a full cache back', () => {
       for (const link of links(isStamped)) {
         for (const gbps of [isStamped ? 9.5 : 9, 9.8]) {
-          const { verdicts } = polled(t, { ...link, sent: steady(gbps) });
+          const { verdicts } = polled({ ...link, sent: steady(gbps) });
           // Nothing shows the steps in the first dated rates.
           const downAt = verdicts.findIndex(({ isUp }) => !isUp);
           const wrong = verdicts.find(({ isUp }, at) => isUp && (!isStamped || at > downAt));
@@ -87,15 +85,14 @@ for (const isStamped of [false, true]) {
       }
     });
 
-    it('show the start and the end of an overload within 20 s and two polls', (t) => {
-      t.mock.timers.enable({ apis: ['setTimeout'] });
+    it('show the start and the end of an overload within 20 s and two polls', () => {
       for (const link of links(isStamped).filter(({ historyPolls }) => historyPolls === 1)) {
         for (const [before, after] of [
           [3, 9.8],
           [6.5, 9.8],
           [9.8, 6.5],
         ] as const) {
-          const { verdicts } = polled(t, { ...link, sent: changing(before, after, 160_000) });
+          const { verdicts } = polled({ ...link, sent: changing(before, after, 160_000) });
           const late = verdicts.filter(({ ms }) => ms > 180_000 + 2 * link.intervalMs);
           const wrong = late.find(({ isUp }) => isUp !== after < before);
           assert.equal(wrong, undefined, JSON.stringify([link, before, wrong]));
@@ -113,19 +110,18 @@ describe('smooth counters', () => {
     [6.5, 130_000, 133_000],
     [1, 130_000, 133_170],
   ] as const) {
-    it(`show an overload after ${before} Gbit/s at the next poll, for one repeated poll`, (t) => {
-      t.mock.timers.enable({ apis: ['setTimeout'] });
-      const { verdicts, repeats } = polled(t, { ...link, sent: changing(before, 9.5, atMs) });
+    it(`show an overload after ${before} Gbit/s at the next poll, for one repeated poll`, () => {
+      const { verdicts, repeats } = polled({ ...link, sent: changing(before, 9.5, atMs) });
       assert.deepEqual([verdicts.find(({ isUp }) => !isUp)?.ms, repeats], [downMs, 1]);
     });
   }
 
-  it('need no repeated poll far from the limit', (t) => {
-    assert.equal(polled(t, { ...link, sent: steady(4) }).repeats, 0);
+  it('need no repeated poll far from the limit', () => {
+    assert.equal(polled({ ...link, sent: steady(4) }).repeats, 0);
   });
 
-  it('show an overload at the next refresh if they are dated', (t) => {
-    const { verdicts } = polled(t, { ...link, isStamped: true, sent: changing(6.5, 9.5, 129_300) });
+  it('show an overload at the next refresh if they are dated', () => {
+    const { verdicts } = polled({ ...link, isStamped: true, sent: changing(6.5, 9.5, 129_300) });
     assert.equal(verdicts.find(({ isUp }) => !isUp)?.ms, 136_000);
   });
 });

@@ -5,7 +5,7 @@ import { hasBandwidthLimit } from '../health/rough-rates.ts';
 import type { Vitals } from '../health/vitals.ts';
 
 /** The time until a poll is repeated. Counters that move more often count as smooth. */
-const REPEAT_MS = 150;
+export const REPEAT_MS = 150;
 
 /** More frequent polls see the steps of a counter without being repeated. */
 const MIN_INTERVAL_MS = 900;
@@ -19,13 +19,14 @@ interface Polled {
   readonly polls: { readonly health: { readonly vitals: Vitals | null } };
 }
 
-/** Tells for each health poll whether the cache's counters move in steps, and repeats a poll to find that out. */
+/** Tells for each health poll whether the cache's counters move in steps, which may take a repeated poll. */
 export class StepChecks {
   readonly #caches = new WeakMap<Polled, { readonly counters: CounterSteps; followsClose: boolean }>();
-  #waiting = 0;
+  /** The times of the repetitions that are waiting. */
+  #waiting: number[] = [];
 
-  /** Returns the poll to record. Returns null if it calls `repeat` in a moment, whose poll replaces this one. */
-  review(polled: Polled, poll: ParsedPoll, intervalMs: number, repeat: () => void): ParsedPoll | null {
+  /** Returns the poll to record. Returns null if it has to be repeated after `REPEAT_MS` instead. */
+  review(polled: Polled, poll: ParsedPoll, intervalMs: number): ParsedPoll | null {
     const { monitored } = polled;
     const { vitals } = polled.polls.health;
     if (poll.poller !== 'health' || !hasBandwidthLimit(monitored)) return poll;
@@ -33,7 +34,8 @@ export class StepChecks {
     const cache = this.#caches.getOrInsertComputed(polled, newCache);
     const { counters } = cache;
     const wasExtra = counters.isHolding && cache.followsClose;
-    const mayRepeat = intervalMs >= MIN_INTERVAL_MS && this.#waiting < MAX_WAITING;
+    if (this.#waiting.length > 0) this.#waiting = this.#waiting.filter((ms) => ms > poll.monotonicMs);
+    const mayRepeat = intervalMs >= MIN_INTERVAL_MS && this.#waiting.length < MAX_WAITING;
     if (poll.outcome.kind === 'error') counters.release();
     else counters.add(monitored, poll.outcome.sample, poll.monotonicMs, mayRepeat ? vitals : null);
     const followsClose = wasExtra || poll.followsClose;
@@ -42,11 +44,7 @@ export class StepChecks {
         ? poll
         : { ...poll, steps: counters.steps, followsClose };
     cache.followsClose = followsClose === true;
-    this.#waiting++;
-    setTimeout(() => {
-      this.#waiting--;
-      repeat();
-    }, REPEAT_MS).unref();
+    this.#waiting.push(poll.monotonicMs + REPEAT_MS);
     return null;
   }
 }

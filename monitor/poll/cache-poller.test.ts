@@ -106,6 +106,40 @@ describe('polling', { concurrency: true }, () => {
     assert.deepEqual([polls('dropped'), polls('usual')], [3, 10]);
   });
 
+  it('sends an early poll that was requested during a running one, and misses no tick', async (t) => {
+    const [timers, ticks, waiting] = [new ManualTimers(), new PollCounters(), [] as ServerResponse[]];
+    const missed = t.mock.method(ticks, 'missed');
+    const server = await httpServer(t, (_request, response) => waiting.push(response));
+    const { poller, more } = pollerOf(t, { timers, ticks });
+    poller.apply([target('edge-1', [at(server)])], pollOptions({ intervalMs: 3000 }));
+    while (!poller.isPolling) timers.pass(1);
+    await until('the request', () => waiting.length === 1);
+    poller.pollSoon(cacheName('edge-1'));
+    for (let ms = 0; ms < 200; ms++) timers.pass(1);
+    waiting[0]?.end('ok');
+    await more(1);
+    for (let ms = 0; ms < 50; ms++) timers.pass(1);
+    assert.deepEqual([poller.isPolling, missed.mock.callCount()], [true, 0]);
+  });
+
+  it('keeps requests for both families, and lets none overtake a poll of health.fall', async (t) => {
+    const timers = new ManualTimers();
+    const { poller, results } = pollerOf(t, { timers });
+    const [edge, probes] = [cacheName('edge-1'), ['ipv4', 'ipv6'] as const];
+    const noops = probes.map((family): Probe => ({ kind: 'noop', family }));
+    poller.apply([target(edge, noops)], pollOptions({ intervalMs: 3000 }));
+    while (results.length === 0) await pass(poller, timers, 1);
+    poller.follow(edge, { afterMs: 500, family: 'ipv4', isSpaced: true });
+    for (const family of ['ipv6', 'ipv4', null] as const) poller.pollSoon(edge, family);
+    await pass(poller, timers, 499);
+    assert.equal(results.length, 1);
+    await pass(poller, timers, 500);
+    assert.deepEqual(
+      results.slice(1).map(({ probe }) => probe.family),
+      probes,
+    );
+  });
+
   it('reports whether any poll is running', async (t) => {
     const waiting: ServerResponse[] = [];
     const server = await httpServer(t, (_request, response) => waiting.push(response));

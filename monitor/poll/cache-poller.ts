@@ -12,6 +12,7 @@ import type { MissReason, TickObserver } from './poll-counters.ts';
 import { PollLoop } from './poll-loop.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
 import { connectProbe, type ProbeConnection } from './probe-connection.ts';
+import { type FollowUp, WantedPolls } from './wanted-polls.ts';
 
 /** A finished poll. Its response is not parsed yet. */
 export interface PollResult {
@@ -100,6 +101,8 @@ interface PolledTarget {
   running: boolean;
   /** Ticks missed since the running poll started. */
   missedTicks: number;
+  /** Null until its first early poll. */
+  wanted: WantedPolls | null;
   /** True from a closed connection until the poll for it. */
   hasClosed: boolean;
   /** Closed connections are ignored until this time on the clock of the timers. */
@@ -118,7 +121,10 @@ export const SMALL_BYTES = 16_384;
  */
 const results = new Backlog();
 
-/** Polls each cache once per interval over its own kept-alive connection, alternating between IPv4 and IPv6. */
+/**
+ * Polls each cache once per interval over its own kept-alive connection, alternating between IPv4 and IPv6. It also
+ * sends all early polls, and remembers each request for one until then.
+ */
 export class CachePoller {
   readonly #options: PollerOptions;
   readonly #timers: Timers;
@@ -139,10 +145,14 @@ export class CachePoller {
         tick: 0,
         running: false,
         missedTicks: 0,
+        wanted: null,
         hasClosed: false,
         ignoresClosesUntilMs: 0,
       }),
-      close: closeConnections,
+      close: (polled) => {
+        polled.wanted?.follow(null);
+        closeConnections(polled);
+      },
       onTick: (polled, lateMs) => this.#onTick(polled, lateMs),
       scheduleOptions: ({ intervalMs }) => ({
         seed,
@@ -177,12 +187,18 @@ export class CachePoller {
       connection?.reconnectService?.();
   }
 
-  /** Polls a cache before its regular tick, as soon as there is room. Without a family, it takes the next one. */
-  pollSoon(cache: CacheName, family?: Family): void {
+  /** Polls a cache before its regular tick, once a running poll has ended. Without a family, it takes the next one. */
+  pollSoon(cache: CacheName, family: Family | null = null): void {
     const polled = this.#loop.states.get(cache);
-    const index = polled?.target.probes.findIndex((probe) => probe.family === family) ?? -1;
-    if (polled !== undefined && index >= 0) polled.tick = index;
-    this.#loop.pollSoon(cache);
+    if (polled === undefined) return;
+    this.#wantedOf(polled).add(family);
+    this.#sendWanted(polled);
+  }
+
+  /** Sets the poll that follows a cache's latest result, or none. */
+  follow(cache: CacheName, next: FollowUp | null): void {
+    const polled = this.#loop.states.get(cache);
+    if (polled !== undefined && (next ?? polled.wanted) !== null) this.#wantedOf(polled).follow(next);
   }
 
   /** An early poll normally replaces a regular one within half an interval. This keeps the next regular poll. */
@@ -213,6 +229,9 @@ export class CachePoller {
       return;
     }
     this.#options.ticks?.started(lateMs);
+    const wanted = polled.wanted?.take() ?? null;
+    const index = wanted === null ? -1 : polled.target.probes.findIndex(({ family }) => family === wanted);
+    if (index >= 0) polled.tick = index;
     this.#poll(polled, polled.tick++ % polled.target.probes.length);
   }
 
@@ -230,10 +249,9 @@ export class CachePoller {
       const stalledMs = this.#stalls.totalAt(nowMs) - stalledBeforeMs;
       const { target } = polled;
       if (!keepsConnections(target, options)) closeConnections(polled);
-      this.#end(polled, outcome.kind === 'answer' ? 'slow' : 'failing');
+      this.#countMissed(polled, outcome.kind === 'answer' ? 'slow' : 'failing');
       const result = new FinishedPoll(target, probe, outcome, startMs, nowMs, stalledMs);
       result.followsClose = followsClose;
-      polled.running = true;
       // A large body skips the backlog, where it would not count against the body budget.
       if (outcome.kind === 'answer' && outcome.body.length > SMALL_BYTES) this.#report(polled, result);
       else results.add(() => this.#report(polled, result));
@@ -285,15 +303,29 @@ export class CachePoller {
   /** Passes a result on, unless its target has been removed or changed in the meantime. */
   #report(polled: PolledTarget, result: PollResult): void {
     if (this.#loop.states.get(result.target.cache) !== polled) return;
-    this.#end(polled, 'stalled');
+    this.#countMissed(polled, 'stalled');
     const handling = this.#options.onResult(result);
-    if (!(handling instanceof Promise)) return;
-    polled.running = true;
-    void handling.finally(() => this.#end(polled, 'slow'));
+    if (handling instanceof Promise) void handling.finally(() => this.#end(polled));
+    else this.#end(polled);
   }
 
-  #end(polled: PolledTarget, reason: MissReason): void {
+  #end(polled: PolledTarget): void {
     polled.running = false;
+    this.#countMissed(polled, 'slow');
+    this.#sendWanted(polled);
+  }
+
+  #wantedOf(polled: PolledTarget): WantedPolls {
+    polled.wanted ??= new WantedPolls(this.#timers, () => this.#sendWanted(polled));
+    return polled.wanted;
+  }
+
+  /** The early tick of a running poll would be lost, and cancel the next regular one. */
+  #sendWanted({ running, wanted, target }: PolledTarget): void {
+    if (!running && wanted?.isDue) this.#loop.pollSoon(target.cache);
+  }
+
+  #countMissed(polled: PolledTarget, reason: MissReason): void {
     if (polled.missedTicks > 0) this.#options.ticks?.missed(polled.missedTicks, reason);
     polled.missedTicks = 0;
   }

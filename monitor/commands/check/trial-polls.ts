@@ -8,7 +8,7 @@ import { hasBandwidthLimit } from '../../health/rough-rates.ts';
 import { ShapeMemory } from '../../parse/shape-memory.ts';
 import type { CachePlan } from '../../pipeline/cache-plan.ts';
 import { parsePoll } from '../../pipeline/parse-poll.ts';
-import { StepChecks } from '../../pipeline/step-checks.ts';
+import { REPEAT_MS, StepChecks } from '../../pipeline/step-checks.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import { CachePoller } from '../../poll/cache-poller.ts';
 import { GzipGuard } from '../../poll/gzip-guard.ts';
@@ -71,10 +71,8 @@ export async function pollUntilJudged(options: TrialOptions): Promise<CacheState
         try {
           const parsed = parsePoll(result, name, shapes);
           gzip.record(result, parsed.outcome.kind === 'sample');
-          const poll = stepChecks.review(state, parsed, intervalMs, () =>
-            poller.pollSoon(cache, parsed.family),
-          );
-          if (poll === null) return;
+          const poll = stepChecks.review(state, parsed, intervalMs);
+          if (poll === null) return poller.follow(cache, { afterMs: REPEAT_MS, family: parsed.family });
           states.record(poll);
           onPoll(poll, state);
           pending.set(cache, polls + 1);
