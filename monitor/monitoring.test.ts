@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import net from 'node:net';
 import { it, type TestContext } from 'node:test';
 import { cachegroupName, cacheName, monitorName, profileName } from '../common/ids.ts';
+import { monotonicNow } from '../common/time.ts';
 import type { MonitorContext } from './fleet/context.ts';
-import { HEALTHY } from './health/cause.ts';
 import { createLogs } from './log/logs.ts';
 import { Monitoring, type ReceivedSnapshot } from './monitoring.ts';
 import { FollowedNames } from './pipeline/followed-names.ts';
-import { refused } from './pipeline/testing/polling.ts';
+import { goodPoll, refused } from './pipeline/testing/polling.ts';
 import { Statistics } from './stats/statistics.ts';
 import { cacheServer, settings, snapshotOf } from './testing/configs.ts';
 
@@ -50,12 +50,13 @@ function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
   return monitoring;
 }
 
-const UP = {
-  verdict: { isAvailable: true, ipv4Available: true, ipv6Available: false, cause: HEALTHY },
-  lastPollMs: 1000,
-  from: 'tm-2',
-  receivedMs: 1000,
-};
+function pollWell({ states, decider }: Monitoring): void {
+  for (const poll of [1, 2].map(() => goodPoll({ monotonicMs: monotonicNow() }))) {
+    states.record(poll);
+    states.markPolled(poll.cache);
+    decider.polled(poll, 'some');
+  }
+}
 
 /** A CDN with these caches, and with these monitors in one group. */
 function cdnWith(caches: readonly string[], monitors = [self]): ReceivedSnapshot {
@@ -78,7 +79,7 @@ it('a monitor that has not reached any cache gives no second opinion', (t) => {
 it('a snapshot is in force when `receive` returns, and changes no verdict', (t) => {
   const monitoring = monitoringFor(t);
   monitoring.receive(cdnWith(['edge-1']));
-  monitoring.states.receive(cacheName('edge-1'), UP);
+  pollWell(monitoring);
   const next = cdnWith(['edge-1', 'edge-2']);
   monitoring.receive(next);
   assert.equal(monitoring.applied?.snapshot, next.snapshot);
@@ -117,7 +118,7 @@ it('states and polls follow a change of ownership immediately', (t) => {
 it('a snapshot is in the timeline before the changes that it causes, and only once', (t) => {
   const monitoring = monitoringFor(t);
   monitoring.receive(cdnWith(['edge-1']));
-  monitoring.states.receive(cacheName('edge-1'), UP);
+  pollWell(monitoring);
   const add = t.mock.method(monitoring.history.log, 'add');
   const { snapshot } = cdnWith(['edge-1']);
   const caches = new Map([[cacheName('edge-1'), cacheServer('edge-1', { status: 'ADMIN_DOWN' })]]);

@@ -16,8 +16,6 @@ import { AnsweringCaches } from './fleet/snapshot-sync/answering-caches.ts';
 import type { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
 import { CacheStates } from './health/cache-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
-import { findingsOf } from './health/findings.ts';
-import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { MonitorNews } from './history/recording/monitor-news.ts';
@@ -27,6 +25,7 @@ import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
 import type { OlderPeers } from './peers/older-peers.ts';
 import { PeerRule } from './peers/peer-rule.ts';
+import { type GateScope, ReadinessGate } from './peers/readiness-gate.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
 import type { FollowedNames } from './pipeline/followed-names.ts';
 import { HoldFile } from './pipeline/hold-file.ts';
@@ -96,7 +95,7 @@ export class Monitoring implements MonitorParts {
   readonly answering: AnsweringCaches;
   /** Measured only in distributed mode. */
   readonly stalls = new EventLoopStalls(systemTimers);
-  readonly #gate: ReadinessGate;
+  readonly gate: ReadinessGate;
   readonly #context: MonitorContext;
   readonly #fill: MonitoringOptions['fill'];
   readonly #names: MonitoringOptions['names'];
@@ -122,19 +121,7 @@ export class Monitoring implements MonitorParts {
       failuresOf: (member) => this.distributed?.known.roster.member(member).failures ?? 0,
       onTimed: (group, durationMs) => this.distributed?.verdicts.run({ kind: 'timed', group, durationMs }),
     });
-    this.states = new CacheStates(
-      onEvent,
-      (state, timeMs) => this.decider.localChanged(state, timeMs),
-      () => this.#gate.update(),
-      () => this.peering.waitingReason() === null && (this.distributed?.hasAskedGroups ?? true),
-      (cache) => this.peering.states.opinions(cache).some(({ cause }) => findingsOf(cause).needs === 'rates'),
-    );
-    this.snapshots = newSnapshotSync(context, this, {
-      addresses: options.names.caches,
-      fill: options.fill,
-      fetchSnapshot,
-      onProgress: () => this.#gate.update(),
-    });
+    this.states = new CacheStates();
     this.answering = new AnsweringCaches(this, fetchSnapshot);
     this.peering = newPeering(context, this);
     this.olderPeers = newOlderPeers(context, this);
@@ -149,7 +136,15 @@ export class Monitoring implements MonitorParts {
       this.olderPeers,
     );
     this.distributed = settings().monitor.distributedPolling ? this.#newDistributed(ownReport) : null;
-    this.decider = this.distributed?.verdicts ?? new PeerRule(this.peering.states, this.combined, onEvent);
+    const audience = { onEvent, notifyPeers: () => this.notifyPeers() };
+    this.decider =
+      this.distributed?.verdicts ?? new PeerRule(this.states, this.peering.states, this.combined, audience);
+    this.snapshots = newSnapshotSync(context, this, {
+      addresses: options.names.caches,
+      fill: options.fill,
+      fetchSnapshot,
+      onProgress: () => this.gate.update(),
+    });
     this.causes = new CauseRecorder({
       own: { name: self, startedMs, version, site: settings().monitor.site?.name ?? '' },
       add: (change) => this.history.log.add(change),
@@ -157,11 +152,9 @@ export class Monitoring implements MonitorParts {
       distributed: this.distributed,
       onFault,
     });
-    this.polling = newPolling(context, this);
     this.statDemand = newStatDemand(context, this);
-    this.extraPolls = newExtraPolls(context, this);
-    this.#gate = new ReadinessGate(
-      this.states,
+    this.gate = new ReadinessGate(
+      this.decider.views,
       () =>
         this.peering.waitingReason() ?? this.distributed?.waitingReason() ?? this.snapshots.waitingReason(),
       () => this.distributed?.cutOffReason ?? null,
@@ -170,6 +163,8 @@ export class Monitoring implements MonitorParts {
         this.answering.gateOpened();
       },
     );
+    this.polling = newPolling(context, this);
+    this.extraPolls = newExtraPolls(context, this);
   }
 
   /** It does nothing while the gate is closed, because a monitor that polled this one would only get a 503. */
@@ -226,7 +221,7 @@ export class Monitoring implements MonitorParts {
 
   /** Returns the reason why data routes answer 503, or null if the readiness gate is open. */
   gateClosedReason(scope: GateScope = 'all'): string | null {
-    const reason = this.#gate.notReadyReason(scope);
+    const reason = this.gate.notReadyReason(scope);
     if (reason === null || this.states.isConfigured) return reason;
     return this.distributed?.sources.waitingReason ?? reason;
   }
@@ -237,7 +232,7 @@ export class Monitoring implements MonitorParts {
     const revision = states.changeRevision + combined.revision;
     const protocol = this.#context.settings().monitor.cachePollingProtocol;
     if (revision !== this.#lost.revision)
-      this.#lost = { revision, family: lostFamily(states.polledLocally, combined, protocol) };
+      this.#lost = { revision, family: lostFamily(this.decider.views.sorted, combined, protocol) };
     return this.#lost.family;
   }
 
@@ -298,7 +293,7 @@ export class Monitoring implements MonitorParts {
       servesOwnVerdicts: () => this.gateClosedReason('local') === null,
       onPlanChange: () => this.applyAgain(),
       onOwnershipChange: () => this.#updateOwnership(),
-      onProgress: () => this.#gate.update(),
+      onProgress: () => this.gate.update(),
     });
   }
 
@@ -340,21 +335,21 @@ export class Monitoring implements MonitorParts {
     const [health, { settings }] = [this.statDemand.applying(caches), caches];
     const nowMs = Date.now();
     this.causes.applying(plan, nowMs);
-    this.#gate.update();
+    this.gate.update();
     this.#applied = { snapshot, caches };
     if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
     this.causes.reviewOwnership(nowMs);
-    const { isShared } = this.decider;
     const newNames = this.snapshots.applying(plan);
-    this.states.apply({ ...health, isShared, newNames, polledElsewhere: this.#polledElsewhere }, nowMs);
+    this.states.apply({ ...health, others: this.decider, newNames, polledElsewhere: this.#polledElsewhere });
     this.peering.apply(peers);
-    if (groups !== null) this.distributed?.apply(groups, groups.verdicts, newNames);
-    this.snapshots.connect(plan);
     const warnings = this.#applyPolls(caches, targets);
     this.extraPolls.apply(caches);
     // This recounts the delivery services, so the statistics must have their config by now.
-    this.decider.apply(this.states.sorted, health.deliveryServices, settings.healthProtocol, nowMs);
-    this.#gate.update();
+    this.decider.apply({ health, settings }, nowMs);
+    if (groups !== null) this.distributed?.apply(groups, groups.verdicts, newNames);
+    this.snapshots.connect(plan);
+    this.#followHosts(caches, targets);
+    this.gate.update();
     return warnings;
   }
 
@@ -362,12 +357,17 @@ export class Monitoring implements MonitorParts {
     const elsewhere = this.#polledElsewhere;
     const own = targets.filter(({ cache }) => !elsewhere.has(cache));
     const others = targets.filter(({ cache }) => elsewhere.has(cache));
-    const exporters = own.filter(({ cache }) => caches.monitoring.caches.get(cache)?.managementAddress);
-    const urls = exporters.flatMap(({ probes: [probe] }) => (probe?.kind === 'http' ? probe.url : []));
-    this.#names.followHosts([...this.snapshots.monitorUrls, ...urls]);
     growIfLarge(own.length, caches.parameters.healthIntervalMs, caches.settings.statPolling);
     this.protectionLoop.restoreHolds();
     return this.polling.apply(caches, { own, others });
+  }
+
+  #followHosts({ monitoring }: CachePlan, targets: readonly PollTarget[]): void {
+    const exporters = targets.filter(
+      ({ cache }) => monitoring.caches.get(cache)?.managementAddress && !this.#polledElsewhere.has(cache),
+    );
+    const urls = exporters.flatMap(({ probes: [probe] }) => (probe?.kind === 'http' ? probe.url : []));
+    this.#names.followHosts([...this.snapshots.monitorUrls, ...urls]);
   }
 
   /** Moves caches between this monitor and others under the same plan, after a failover or a handover. */
@@ -375,10 +375,11 @@ export class Monitoring implements MonitorParts {
     if (this.#applied === null || this.#isStopped) return;
     const { caches } = this.#applied;
     this.causes.reviewOwnership(Date.now());
-    this.#gate.update();
+    this.gate.update();
     this.states.setPolledElsewhere(this.#polledElsewhere);
-    this.#gate.update();
+    this.gate.update();
     const { targets } = planTargets(caches.monitoring, caches.settings.cachePollingProtocol);
     this.#applyPolls(caches, markFarTargets(targets, caches.health.monitoredCaches));
+    this.#followHosts(caches, targets);
   }
 }

@@ -268,6 +268,7 @@ export class TrafficMonitor {
     return {
       identity,
       states: monitoring.states,
+      views: monitoring.decider.views,
       combined: monitoring.combined,
       outliers: monitoring.protectionLoop.outliers,
       peering: monitoring.peering,

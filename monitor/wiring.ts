@@ -1,6 +1,6 @@
 /** Creates the stages of `Monitoring`, and says where the results of each one go. */
 
-import type { CacheName, MonitorName } from '../common/ids.ts';
+import type { MonitorName } from '../common/ids.ts';
 import type { MonitorContext, MonitorParts } from './fleet/context.ts';
 import type { DistributedMode } from './fleet/distributed-mode.ts';
 import { ExtraPolls } from './fleet/extra-polls.ts';
@@ -15,6 +15,8 @@ import type { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import type { Decider } from './peers/decider.ts';
 import { OlderPeers } from './peers/older-peers.ts';
+import { PeerRule } from './peers/peer-rule.ts';
+import type { ReadinessGate } from './peers/readiness-gate.ts';
 import { PollProcessor } from './pipeline/poll-processor.ts';
 import { StatDemand } from './pipeline/stat-demand.ts';
 import { SwitchedServices } from './stats/switched-services.ts';
@@ -23,6 +25,7 @@ interface Parts extends MonitorParts {
   readonly self: MonitorName;
   readonly distributed: DistributedMode | null;
   readonly decider: Decider;
+  readonly gate: ReadinessGate;
   readonly history: CdnHistory;
   readonly causes: CauseRecorder;
   readonly applied: Pick<Plan, 'caches'> | null;
@@ -37,7 +40,7 @@ export const newPolling = (context: MonitorContext, parts: Parts): PollProcessor
     states: parts.states,
     statistics: parts.statistics,
     decider: parts.decider,
-    notifyPeers: () => parts.notifyPeers(),
+    gate: parts.gate,
     onError: (message) => context.onError('poll', message),
     onWarning: (message) => context.logs.for('config').warning(message),
   });
@@ -51,11 +54,11 @@ type SyncOptions = Pick<
 export function newSnapshotSync(context: MonitorContext, parts: Parts, options: SyncOptions): SnapshotSync {
   const { settings, secureContext, logs, userAgent, onFault } = context;
   const { site, distributedPolling: isDistributed } = settings().monitor;
-  const { links, states, stalls } = parts;
+  const { links, decider, stalls } = parts;
   const { fill, ...own } = options;
   return new SnapshotSync({
     links,
-    states,
+    decider,
     isDistributed,
     ...own,
     onFault,
@@ -98,22 +101,18 @@ export const newExtraPolls = (context: MonitorContext, parts: Parts): ExtraPolls
   });
 
 export function newPeering(context: MonitorContext, parts: Parts): Peering {
-  const flagsOf = (cache: CacheName): string => {
-    const { isAvailable, ipv4Available, ipv6Available } = parts.combined.get(cache)?.decided ?? {};
-    return `${isAvailable} ${ipv4Available} ${ipv6Available}`;
-  };
   return new Peering({
     ...context,
-    snapshots: parts.snapshots,
+    snapshots: {
+      get id() {
+        return parts.snapshots.id;
+      },
+      namesOf: (...of) => parts.snapshots.namesOf(...of),
+    },
     seed: `${context.self} peer`,
     sendsReports: (peer) => parts.distributed !== null && parts.links.sendsReports(peer),
-    onChange: (change, timeMs) => {
-      const caches = parts.distributed === null ? [] : change.caches;
-      const before = caches.map(flagsOf);
-      parts.decider.peersChanged(change, timeMs);
-      // Older groups may poll any member for the verdicts of the whole group.
-      if (caches.some((cache, index) => flagsOf(cache) !== before[index])) parts.notifyPeers();
-    },
+    onChange: (change, timeMs) =>
+      parts.decider instanceof PeerRule && parts.decider.peersChanged(change, timeMs),
     onResult: (polled) => {
       const { stays, isOlder } = polled.outcome.kind === 'answer' ? polled.outcome.answer : {};
       if (isOlder) parts.olderPeers.review(polled.monotonicMs);

@@ -136,7 +136,7 @@ export class SimulatedMonitor implements WorldMonitor {
   }
 
   polls(cache: CacheName): boolean {
-    return this.isAlive && isPolledLocally(this.monitoring.states.get(cache) ?? { phase: 'unreported' });
+    return this.isAlive && isPolledLocally(this.monitoring.states.get(cache) ?? { phase: 'remote' });
   }
 
   #tellVerdicts(): void {

@@ -3,10 +3,11 @@ import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { ReachMatrix } from '../api/map-routes.ts';
-import type { CacheState } from '../health/cache-state.ts';
+import { hasOwnVerdict } from '../health/cache-state.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
+import type { OtherSnapshots } from '../peers/other-snapshots.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
-import { PeerRule } from '../peers/peer-rule.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
 import type { Assignment } from './assignment/offers.ts';
 import { AssignmentSources } from './assignment/sources.ts';
@@ -16,7 +17,6 @@ import { newExchanges } from './exchanges.ts';
 import { groupsView } from './groups-view.ts';
 import { MemberAddresses } from './links/member-addresses.ts';
 import { MemberReporter } from './member-reporter.ts';
-import { OwnCaches } from './own-caches.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
 import { overdueWarning, takeoverWarnings } from './ownership/ownership-warnings.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
@@ -58,7 +58,6 @@ export class DistributedMode implements GroupNews {
   readonly #log: Log;
   readonly #sites: Sites | null;
   readonly #older: OlderMonitors;
-  readonly #ownCaches = new OwnCaches();
   #timers: readonly NodeJS.Timeout[] = [];
   #assignment: Assignment | null = null;
 
@@ -67,7 +66,13 @@ export class DistributedMode implements GroupNews {
     this.#parts = parts;
     this.#options = options;
     const { self, settings, siteFiles } = context;
-    const { states, combined, snapshots } = parts;
+    const { states, combined } = parts;
+    const snapshots: OtherSnapshots = {
+      get id() {
+        return parts.snapshots.id;
+      },
+      namesOf: (...of) => parts.snapshots.namesOf(...of),
+    };
     const log = context.logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     const verdicts = this.#newVerdicts(!isDeveloperMonitor);
@@ -250,9 +255,20 @@ export class DistributedMode implements GroupNews {
     return this.known.caches.isUnknown(cache);
   }
 
-  /** The caches that this monitor reports in `?raw`. */
-  get ownCaches(): readonly CacheState[] {
-    return this.#ownCaches.list(this.known.caches, this.#parts.states);
+  /** Returns true if the members of this monitor's group disagree on a cache. */
+  isDisputed(cache: CacheName): boolean {
+    return this.known.caches.isDisputed(cache, this.known.self.group);
+  }
+
+  /** The caches that this monitor reports in `?raw`. A last state or a poll that measures less must not override another's. */
+  get ownCaches(): readonly CacheView[] {
+    const [{ caches }, { views }] = [this.known, this.verdicts];
+    return views.states.polledLocally.flatMap(({ monitored: { name } }) => {
+      const view = views.get(name);
+      const isSure =
+        view?.isKnown && hasOwnVerdict(view) && !caches.isUnknown(name) && !caches.cannotMeasureVerdict(name);
+      return isSure ? view : [];
+    });
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */
@@ -269,7 +285,7 @@ export class DistributedMode implements GroupNews {
   }
 
   /** Returns which group polls what, or null if no assignment is applied yet. */
-  view(nowMs: number): { view: GroupsView; groupOf: (cache: CacheState) => GroupName | null } | null {
+  view(nowMs: number): { view: GroupsView; groupOf: (cache: CacheView) => GroupName | null } | null {
     if (this.#assignment === null) return null;
     const view = groupsView(this.#assignment, this.#context.self, this, nowMs);
     return {
@@ -298,7 +314,7 @@ export class DistributedMode implements GroupNews {
   }
 
   #newVerdicts(isShared: boolean): VerdictLoop {
-    const { states, stalls, combined, peering } = this.#parts;
+    const { states, stalls, combined } = this.#parts;
     const redistribute = (): void => {
       this.ownership.distribute(Date.now());
       this.#ownershipChanged();
@@ -314,10 +330,11 @@ export class DistributedMode implements GroupNews {
         log: this.#log,
       };
     };
-    const rule = new PeerRule(peering.states, combined, this.#context.onEvent);
     return new VerdictLoop({
       machine: new StateMachine(this.#context.self),
-      rule,
+      combined,
+      onEvent: this.#context.onEvent,
+      notifyPeers: this.#context.notifyPeers,
       isShared,
       states,
       stalls,

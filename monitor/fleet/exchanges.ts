@@ -1,5 +1,6 @@
 import type { CacheName, GroupName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
+import type { Decider } from '../peers/decider.ts';
 import type { MonitorContext, MonitorParts } from './context.ts';
 import { StatisticsExchange } from './statistics/statistics-exchange.ts';
 import { RemoteDetails } from './values/remote-details.ts';
@@ -8,6 +9,7 @@ import type { Verdicts } from './verdicts/knowledge.ts';
 
 /** As in `DistributedMode`. */
 interface WhoPolls extends Pick<Verdicts, 'known'> {
+  readonly verdicts: Decider;
   groupOf(cache: CacheName): GroupName | null;
   pollersOf(cache: CacheName): readonly GroupName[];
   isMonitoredByGroup(cache: CacheName): boolean;
@@ -27,6 +29,7 @@ export function newExchanges(
     links,
     isDeveloperMonitor,
     states,
+    views: mode.verdicts.views,
     log: logs.for('groups'),
     now: monotonicNow,
     pace: () => known.pace,

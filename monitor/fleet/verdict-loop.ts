@@ -2,24 +2,26 @@ import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { PathTime } from '../../common/path-time.ts';
-import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../common/time.ts';
-import type { ReceivedVerdict } from '../health/cache-inputs.ts';
-import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Response } from '../health/response.ts';
-import type { Decider } from '../peers/decider.ts';
-import type { PeerRule } from '../peers/peer-rule.ts';
-import type { PeerChange } from '../peers/peer-states.ts';
+import type { Verdict } from '../health/verdict.ts';
+import type { Audience } from '../peers/cache-view.ts';
+import { CacheViews } from '../peers/cache-views.ts';
+import { withOverloads } from '../peers/combine.ts';
+import type { CombinedStates, Decision } from '../peers/combined-states.ts';
+import type { Decider, DeciderPlan } from '../peers/decider.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
 import type { ExtraPolls } from './extra-polls.ts';
+import { GroupView } from './group-view.ts';
 import type { GroupPeering } from './peering/group-peering.ts';
 import type { VerdictsPlan } from './plans/verdicts-plan.ts';
 import type { LocalState } from './verdicts/address.ts';
 import type { Verdicts } from './verdicts/knowledge.ts';
-import type { Effect, Input, RunningPoll } from './verdicts/messages.ts';
+import type { Effect, Input, ReceivedVerdict, RunningPoll } from './verdicts/messages.ts';
 import type { CachesPlan } from './verdicts/observed-caches.ts';
 import { scheduledPoll } from './verdicts/poll-results.ts';
 import type { StateMachine } from './verdicts/state-machine.ts';
@@ -28,22 +30,18 @@ import type { StateMachine } from './verdicts/state-machine.ts';
 export interface Actors {
   readonly polling: Pick<PollProcessor, 'pollSoon'>;
   readonly extraPolls: Pick<ExtraPolls, 'send'>;
-  readonly groups: Pick<GroupPeering, 'pollEarly'>;
+  readonly groups: Pick<GroupPeering, 'pollEarly' | 'hasAsked'>;
   readonly log: Pick<Log, 'warning' | 'info'>;
   readonly redistribute: () => void;
-  readonly notifyPeers: () => void;
   readonly onFault: (error: unknown) => void;
 }
 
-export interface VerdictLoopOptions {
+export interface VerdictLoopOptions extends Audience {
   readonly machine: StateMachine;
-  readonly rule: PeerRule;
+  readonly states: CacheStates;
+  readonly combined: CombinedStates;
   /** False on a developer's monitor: its few caches may all be down, so its failed polls always count. */
   readonly isShared: boolean;
-  readonly states: Pick<
-    CacheStates,
-    'get' | 'sorted' | 'isLocalComplete' | 'takeChanges' | 'receive' | 'renew'
-  >;
   readonly stalls: Pick<EventLoopStalls, 'stretch'>;
   /** It is called at the first effect, because most actors need this object first. */
   readonly findActors: () => Actors;
@@ -52,58 +50,106 @@ export interface VerdictLoopOptions {
   readonly wallNow?: () => number;
 }
 
-const copyOf = ({ monitored, phase, verdict, decided, hold }: CacheState): LocalState => ({
-  monitored,
-  phase,
-  verdict,
-  decided,
-  hold,
+const copyOf = ({ state, decided, isByMachine, isKnown }: GroupView): LocalState => ({
+  monitored: state.monitored,
+  phase: state.phase,
+  own: state.own,
+  hold: state.hold,
+  decided: isByMachine ? decided : null,
+  isKnown,
 });
 
-/** Gives the state machine its inputs and the time, and carries out its effects. */
+const decisionOn = (view: GroupView): Decision => ({
+  state: view,
+  ...withOverloads(view.monitored, view.decided),
+  isDisputed: false,
+});
+
+/** The `Decider` with groups: it gives the state machine its inputs and the time, and carries out its effects. */
 export class VerdictLoop implements Verdicts, Decider {
   readonly isShared: boolean;
   readonly known: Verdicts['known'];
+  readonly views: CacheViews<GroupView>;
   readonly #options: VerdictLoopOptions;
   /** The pollers write into these, so the state machine does not have them. */
   readonly #pathTimes = new Map<CachegroupName, PathTime>();
+  /** The caches whose copies in the state machine are outdated. */
+  readonly #changed = new Set<GroupView>();
+  #protocol: PollingProtocol = 'both';
   #found: Actors | undefined;
-  #batch: Set<CacheName> | null = null;
 
   constructor(options: VerdictLoopOptions) {
     this.#options = options;
     this.known = options.machine.known;
     this.isShared = options.isShared;
+    this.views = new CacheViews(options.states, (state) => new GroupView(state, this));
   }
 
-  apply(...plan: Parameters<Decider['apply']>): void {
-    this.#options.rule.decideOnAll(...plan);
+  apply({ health }: DeciderPlan, nowMs: number): void {
+    const { views } = this;
+    this.#protocol = health.protocol;
+    views.apply();
+    for (const view of views.sorted) {
+      view.configure(health.protocol, nowMs, this.#options);
+      views.noteOwn(view, view.decided);
+    }
+    this.#options.combined.apply(views.sorted.map(decisionOn), health.deliveryServices, nowMs);
   }
 
-  localChanged(state: CacheState, timeMs: number): void {
-    if (this.#batch === null) this.#options.rule.localChanged(state, timeMs);
-    else this.#batch.add(state.monitored.name);
-  }
-
-  peersChanged(change: PeerChange, timeMs: number): void {
-    this.#options.rule.peersChanged(change, timeMs);
-  }
-
-  /** Call it once `CacheStates` has applied the same plan. */
+  /** Gives the state machine the plan of the last `apply`. */
   configure({ config, polling }: VerdictsPlan, newNames: CachesPlan['newNames'] = new Map()): void {
     const { states } = this.#options;
     states.takeChanges();
+    this.#changed.clear();
     const isStarting = !states.isLocalComplete;
-    this.#step({ kind: 'config', config, polling, newNames, states: states.sorted.map(copyOf), isStarting });
+    this.#step({
+      kind: 'config',
+      config,
+      polling,
+      newNames,
+      states: this.views.sorted.map(copyOf),
+      isStarting,
+    });
     keepOnly(this.#pathTimes, config.owners);
   }
 
   run(input: Input): void {
     const { states } = this.#options;
-    const changed = states.takeChanges();
-    if (changed.length > 0)
-      this.#step({ kind: 'local', states: changed.map(copyOf), isStarting: !states.isLocalComplete });
+    for (const { monitored } of states.takeChanges()) {
+      const view = this.views.get(monitored.name);
+      if (view !== undefined) this.#changed.add(view);
+    }
+    if (this.#changed.size > 0) {
+      const changed = Array.from(this.#changed, copyOf);
+      this.#changed.clear();
+      this.#step({ kind: 'local', states: changed, isStarting: !states.isLocalComplete });
+    }
     this.#step(input);
+  }
+
+  get hasAsked(): boolean {
+    return this.#actors.groups.hasAsked;
+  }
+
+  /** The state machine itself keeps an overload until a poll can measure it. */
+  isFullOnPeer(): boolean {
+    return false;
+  }
+
+  sharedVerdict(cache: CacheName): Verdict | null {
+    return (this.isShared && this.views.get(cache)?.decided) || null;
+  }
+
+  lacksOwnResult(cache: CacheName): boolean {
+    return this.isShared && this.known.caches.lacksOwnResult(cache);
+  }
+
+  dropUnproven(cache: CacheName, nowMs: number): void {
+    const view = this.views.get(cache);
+    if (view === undefined) return;
+    view.dropUnproven(this.#protocol, nowMs, this.#options);
+    this.#options.states.dropUnproven(cache);
+    this.#serve([view], nowMs);
   }
 
   get isUnsure(): boolean {
@@ -117,13 +163,20 @@ export class VerdictLoop implements Verdicts, Decider {
 
   polled(parsed: ParsedPoll, response: Response): void {
     const { caches, config } = this.known;
-    const state = this.#options.states.get(parsed.cache);
-    if (state === undefined || !this.isShared) return;
-    const previous = caches.find(parsed.cache, parsed.family)?.own?.verdict ?? null;
-    this.run({ kind: 'polled', poll: scheduledPoll(state, parsed, response, previous, config) });
+    const { cache, family, poller, endMs, monotonicMs } = parsed;
+    const view = this.views.get(cache);
+    if (view === undefined) return;
+    const isDecisive = poller === 'health' && view.state.decisiveMs === monotonicMs;
+    if (isDecisive && view.followOwn(family, endMs, this.#options)) this.#serve([view], endMs);
+    this.views.noteOwn(view, view.decided);
+    if (!this.isShared) return;
+    const previous = caches.find(cache, family)?.own?.verdict ?? null;
+    this.run({ kind: 'polled', poll: scheduledPoll(view.state, parsed, response, previous, config) });
   }
 
   measured(cache: CacheName): void {
+    const view = this.views.get(cache);
+    if (view !== undefined) this.views.noteOwn(view, view.decided);
     if (this.isShared) this.run({ kind: 'measured', cache });
   }
 
@@ -163,27 +216,35 @@ export class VerdictLoop implements Verdicts, Decider {
     }
   }
 
-  /** The minimums see all these verdicts together. */
   #publish(verdicts: ReadonlyMap<CacheName, ReceivedVerdict>): void {
-    const { states, rule } = this.#options;
-    const names = new Set<CacheName>();
-    this.#batch = names;
-    try {
-      for (const [cache, verdict] of verdicts) if (states.receive(cache, verdict)) this.#actors.notifyPeers();
-    } finally {
-      this.#batch = null;
-      rule.decideOn([...names], Date.now());
+    const changed: GroupView[] = [];
+    for (const [name, received] of verdicts) {
+      const view = this.views.get(name);
+      if (view === undefined) continue;
+      const { from, receivedMs, lastPollMs, sharedTimes = { kind: 'received' as const } } = received;
+      const times = Object.assign(sharedTimes, { from, receivedMs, lastPollMs });
+      const { decided, isByMachine } = view;
+      if (!view.receive(received, times, this.#options)) continue;
+      this.views.noteReceived(view);
+      if (!view.showsOwn) this.#options.states.followHold(name, view.decided ?? received.verdict);
+      if (view.decided !== decided || view.isByMachine !== isByMachine) changed.push(view);
     }
+    this.#serve(changed, this.known.wallMs);
+  }
+
+  #serve(views: readonly GroupView[], timeMs: number): void {
+    for (const view of views) this.#changed.add(view);
+    if (views.length > 0) this.#options.combined.update(views.map(decisionOn), timeMs);
   }
 
   #carryOut(effect: Effect): unknown {
-    const { states } = this.#options;
-    const { polling, extraPolls, groups, log, redistribute, notifyPeers } = this.#actors;
+    const { polling, extraPolls, groups, log, redistribute } = this.#actors;
     switch (effect.kind) {
       case 'publish':
         return this.#publish(effect.verdicts);
       case 'renew':
-        return states.renew(effect.times, effect);
+        Object.assign(effect.times, { receivedMs: effect.receivedMs, lastPollMs: effect.lastPollMs });
+        return this.views.noteReceived();
       case 'poll-soon':
         return polling.pollSoon(effect.cache, effect.family);
       case 'send-probe': {
@@ -204,7 +265,7 @@ export class VerdictLoop implements Verdicts, Decider {
       case 'ask':
         return groups.pollEarly(effect.groups);
       case 'notify':
-        return notifyPeers();
+        return this.#options.notifyPeers();
       case 'redistribute':
         return redistribute();
       case 'log':

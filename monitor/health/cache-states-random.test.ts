@@ -4,7 +4,6 @@ import * as fc from 'fast-check';
 import { keepOnly } from '../../common/maps.ts';
 import type { ServerStatus } from '../../common/snapshot/monitoring.ts';
 import type { PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
-import { isKnown } from './cache-state.ts';
 import type { HealthConfig } from './cache-states.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, sampleOf, serviceIds } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
@@ -119,7 +118,7 @@ class PolledCount {
 
 function checkCounts(states: WatchedStates, count: PolledCount): void {
   assert.equal(states.isComplete, count.isComplete);
-  assert.equal(states.isConfigured && states.unpolled(9).length === 0, count.isComplete);
+  assert.equal(states.isLocalComplete, count.isComplete);
   assert.deepEqual(
     states.sorted.map((state) => state.monitored.name),
     count.names,
@@ -134,7 +133,7 @@ function checkCounts(states: WatchedStates, count: PolledCount): void {
 function checkStatuses(states: WatchedStates, unpollable: HealthConfig['unpollable']): void {
   for (const state of states.sorted) {
     const { monitored: of, verdict } = state;
-    const polled = isKnown(state);
+    const polled = state.isKnown;
     const isUp = verdict?.isAvailable ?? false;
     if (of.status === 'ONLINE') assert.ok(isUp, 'ONLINE is up');
     else if (of.status === 'ADMIN_DOWN' || unpollable.has(of.name)) assert.ok(!isUp, `${of.name} is down`);

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Threshold } from '../../common/snapshot/monitoring.ts';
-import { CacheStates } from './cache-states.ts';
-import type { AvailabilityEvent } from './events.ts';
+import { TestStates } from '../testing/test-states.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { NO_PROTECTION } from './protection.ts';
 import { statusText } from './status-text.ts';
@@ -15,11 +14,8 @@ const tooLow = 'REPORTED - free.memory too low (50.00 < 100.00)';
 
 /** Sets up one cache, gated by stat polls, and collects its events. */
 function watched(changes: Parameters<typeof monitoredCache>[0] = {}) {
-  const events: AvailabilityEvent[] = [];
-  const states = new CacheStates(
-    (event) => events.push(event),
-    () => {},
-  );
+  const states = new TestStates();
+  const { events } = states;
   states.apply(configOf([monitoredCache(changes)], { gatedBy: 'stat' }), 0);
   const state = () => {
     const [only] = states.sorted;

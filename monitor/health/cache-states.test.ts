@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { needsMorePolls } from './cache-state.ts';
 import { HEALTHY } from './cause.ts';
 import { statusText } from './status-text.ts';
 import {
@@ -31,7 +32,7 @@ describe('a poll', () => {
     assert.deepEqual(last, { endMs: 3000, durationMs: 12.7, error: null });
     assert.deepEqual([goodDurationMs, capacityKbps, connections], [12.7, 10_000_000, 17]);
     assert.equal(states.of('edge-2').polls.health.last, null);
-    assert.equal(states.polls, 1);
+    assert.equal(states.tracked.polls, 1);
   });
 
   it('takes its time from the answer, also for rates; a failed poll has the time of its end', () => {
@@ -77,19 +78,22 @@ describe('a poll', () => {
       const states = upStates();
       states.apply(configOf(...config), NOW);
       states.drainEvents();
-      const { revision, polls } = states;
+      const { revision, polls } = states.tracked;
       const verdict = states.get(cacheName('edge-1'))?.verdict;
       states.record(goodPoll());
       states.record(failedPoll());
       assert.equal(states.get(cacheName('edge-1'))?.verdict, verdict);
-      assert.deepEqual([states.revision, states.polls, states.drainEvents()], [revision, polls, []]);
+      assert.deepEqual(
+        [states.tracked.revision, states.tracked.polls, states.drainEvents()],
+        [revision, polls, []],
+      );
     });
   }
 
   it('of an unknown cache is ignored', () => {
     const states = new WatchedStates();
     states.record(goodPoll());
-    assert.equal(states.polls, 0);
+    assert.equal(states.tracked.polls, 0);
   });
 });
 
@@ -153,7 +157,10 @@ describe('a cache counts as polled', () => {
       const states = statesOf(monitoredCache());
       for (const poll of polls) states.record(poll);
       assert.equal(states.isComplete, complete);
-      assert.deepEqual(states.unpolled(5), complete ? [] : ['edge-1']);
+      assert.deepEqual(
+        states.sorted.filter(needsMorePolls).map(({ monitored }) => monitored.name),
+        complete ? [] : ['edge-1'],
+      );
     });
   }
 
@@ -166,7 +173,10 @@ describe('a cache counts as polled', () => {
       monitoredCache({ name: 'mute' }),
     ];
     states.apply(configOf(monitoredCaches, { unpollable: { mute: noUrl } }), NOW);
-    assert.deepEqual(states.unpolled(5), ['admin']);
+    assert.deepEqual(
+      states.sorted.filter(needsMorePolls).map(({ monitored }) => monitored.name),
+      ['admin'],
+    );
     assert.equal(states.isComplete, false);
     states.record(failedPoll({ cache: 'admin' }));
     assert.equal(states.isComplete, true);
@@ -176,22 +186,19 @@ describe('a cache counts as polled', () => {
     const states = statesOf(monitoredCache());
     for (const family of ['ipv4', 'ipv6'] as const) states.record(failedPoll({ family }));
     states.apply(configOf([monitoredCache(), monitoredCache({ name: 'new' })]), NOW);
-    assert.deepEqual(states.unpolled(5), ['new']);
+    assert.deepEqual(
+      states.sorted.filter(needsMorePolls).map(({ monitored }) => monitored.name),
+      ['new'],
+    );
     states.apply(configOf([monitoredCache()]), NOW);
     assert.equal(states.isComplete, true);
-  });
-
-  it('or else is listed by `unpolled`, up to the limit', () => {
-    const states = statesOf(...['c', 'a', 'b'].map((name) => monitoredCache({ name })));
-    assert.deepEqual(states.unpolled(2), ['a', 'b']);
-    assert.deepEqual(states.unpolled(0), []);
   });
 });
 
 describe('revisions', () => {
   it('change with each poll; the verdict revision only with a verdict or its reason', () => {
     const states = upStates();
-    const seen = (): [number, number] => [states.revision, states.verdictRevision];
+    const seen = (): [number, number] => [states.tracked.revision, states.tracked.verdictRevision];
     const { verdict } = states.of();
     const [revision, verdictRevision] = seen();
     states.record(goodPoll({ endMs: 99_000 }));
@@ -214,18 +221,18 @@ describe('revisions', () => {
     it(`of verdicts change if ${then} comes up after ${first} with the same status text`, () => {
       const states = statesOf(monitoredCache());
       states.record(goodPoll({ family: first }));
-      const { verdictRevision } = states;
+      const { verdictRevision } = states.tracked;
       states.record(goodPoll({ family: then }));
-      assert.equal(states.verdictRevision, verdictRevision + 1);
+      assert.equal(states.tracked.verdictRevision, verdictRevision + 1);
       assert.equal(states.flags(), 'up 4 6');
     });
   }
 
   it('change with each config', () => {
     const states = upStates();
-    const { revision, verdictRevision, sorted } = states;
+    const [{ revision, verdictRevision }, { sorted }] = [states.tracked, states];
     states.apply(configOf([monitoredCache()]), NOW);
-    assert.ok(states.revision > revision && states.verdictRevision > verdictRevision);
+    assert.ok(states.tracked.revision > revision && states.tracked.verdictRevision > verdictRevision);
     assert.notEqual(states.sorted, sorted, 'so that writers notice');
   });
 });

@@ -8,7 +8,7 @@ import { DOWN } from './verdict.ts';
 
 /** Returns true if a cache's first rate is too high, while its other IP family is up by the first poll, which had none. */
 export function isUpWithoutRate(
-  { polls, monitored, firstHand, verdict }: CacheState,
+  { polls, monitored, own }: CacheState,
   family: Family,
   cause: PollCause,
   protocol: PollingProtocol,
@@ -18,6 +18,6 @@ export function isUpWithoutRate(
     polls.health.goodPolls === 2 &&
     findingsOf(cause).needs === 'rates' &&
     isPolledOver(monitored, other, protocol) &&
-    isUpOver(firstHand ?? verdict ?? DOWN, other)
+    isUpOver(own ?? DOWN, other)
   );
 }

@@ -1,4 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { movedFamilies } from '../../common/snapshot/cache-identity.ts';
 import {
   type CacheServer,
   type CacheType,
@@ -131,3 +132,17 @@ export const isPolledOver = (
   protocol: PollingProtocol,
 ): boolean =>
   (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
+
+/** Returns the families that lack a result from a new address or port, once a cache has its next config. */
+export function unprovenAfter(
+  unproven: readonly Family[],
+  before: MonitoredCache,
+  now: MonitoredCache,
+  protocol: PollingProtocol,
+): readonly Family[] {
+  const moved = movedFamilies(before.server, now.server);
+  if (unproven.length + moved.length === 0) return unproven;
+  const isAwaited = (family: Family): boolean =>
+    now.status === 'REPORTED' && isPolledOver(now, family, protocol);
+  return [...new Set([...unproven, ...moved])].filter(isAwaited);
+}

@@ -10,11 +10,11 @@ export const PAYLOAD_GAP_MS = 15_000;
 /** Returns true if a recorded poll has failed, but counts as a good one. */
 export function isInPayloadGap(state: CacheState, { family, outcome, endMs }: ParsedPoll): boolean {
   if (outcome.kind !== 'error' || !outcome.isServing) return false;
-  const { firstHand, verdict, polls } = state;
+  const { own: verdict, polls } = state;
   const [own, other] = [polls.failing[family], polls.failing[family === 'ipv4' ? 'ipv6' : 'ipv4']];
   // Retries over one family delay the first poll over the other, which must not get a gap of its own.
   const otherMs = other === null ? endMs : Math.max(other.timeMs, polls.health.vitals?.timeMs ?? 0);
   // A clock that is set back must not prolong the gap.
   const gapMs = Math.abs(endMs - Math.min(own?.timeMs ?? endMs, otherMs));
-  return gapMs < PAYLOAD_GAP_MS && hasOwnVerdict(state) && isUpOver(firstHand ?? verdict ?? DOWN, family);
+  return gapMs < PAYLOAD_GAP_MS && hasOwnVerdict(state) && isUpOver(verdict ?? DOWN, family);
 }

@@ -1,4 +1,4 @@
-import type { PollingRules } from './cache-inputs.ts';
+import type { Others } from './cache-inputs.ts';
 import type { CacheState } from './cache-state.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { isBandwidthStat } from './thresholds.ts';
@@ -34,18 +34,15 @@ function failsAt(cache: MonitoredCache, vitals: Vitals, factor: number): boolean
 const MAX_ROUGH_POLLS = 6;
 
 /** Returns true if a cache needs more polls after a start, because it is up only by rates that are still rough. */
-export function mayMissOverload(
-  { monitored, polls, verdict, firstHand }: CacheState,
-  { isShared, hasAskedPeers, isFullOnPeer }: PollingRules,
-): boolean {
+export function mayMissOverload({ monitored, polls, own }: CacheState, others: Others): boolean {
   const { health, stat } = polls;
-  if ((firstHand ?? verdict)?.isAvailable !== true) return false;
+  if (own?.isAvailable !== true) return false;
   // Counters that move in steps make every monitor's first rates rough. They settle within 24 s.
   if (health.isAnswering && health.vitals?.traffic.hasSteps) return mayBeFull(monitored, polls);
   // Stat polls may have a rate first, but verdicts do not use it. It is half the traffic if it lacks a step.
   const isStatFirst = health.goodPolls === 1 && stat.goodPolls <= MAX_ROUGH_POLLS;
   if (isStatFirst && stat.vitals !== null && failsAt(monitored, stat.vitals, 2)) return true;
-  if (isShared || health.goodPolls > MAX_ROUGH_POLLS) return false;
+  if (others.isShared || health.goodPolls > MAX_ROUGH_POLLS) return false;
   // In legacy mode, this monitor would bring a full cache back on all its peers.
-  return (!hasAskedPeers() || isFullOnPeer(monitored.name)) && mayBeFull(monitored, polls);
+  return (!others.hasAsked || others.isFullOnPeer(monitored.name)) && mayBeFull(monitored, polls);
 }

@@ -13,7 +13,7 @@ import { WEEK_MS } from './watched-time.ts';
 
 describe('the changes of a cache', () => {
   it('follow the published availability, not the reason', () => {
-    const { states, combined, ofCache } = monitor();
+    const { states, combined, ofCache } = monitor('groups');
     recordGood(states, EDGE, 1);
     recordError(states, EDGE, 2, 'refused');
     recordError(states, EDGE, 3, 'timeout');
@@ -42,7 +42,7 @@ describe('the changes of a cache', () => {
   });
 
   it('include verdicts of other groups', () => {
-    const { states, history } = monitor();
+    const { states, history } = monitor('groups');
     states.setPolledElsewhere(new Set([EDGE]));
     for (const isAvailable of [true, false]) {
       const verdict = {
@@ -59,7 +59,7 @@ describe('the changes of a cache', () => {
   });
 
   it('show no recovery when the last group loses a cache too', () => {
-    const { states, ofCache } = monitor();
+    const { states, ofCache } = monitor('groups');
     states.setPolledElsewhere(new Set([EDGE]));
     const causes = [
       described('REPORTED - down from emea, up from amer: gone', { upFrom: 'amer' }),

@@ -4,7 +4,7 @@ import type { HealthProtocol } from '../config/settings.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
 import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
-import { combine, withOverrideCause } from './combine.ts';
+import { combine } from './combine.ts';
 import type { PeerVerdict } from './peer-answer.ts';
 import { opinion } from './testing/answers.ts';
 
@@ -105,19 +105,4 @@ describe('the status of a pessimistic verdict', () => {
     const combined = combine(verdict('up 4'), opinionsOf(['down: REPORTED - gone']), 'pessimistic');
     assert.equal(statusText(combined), 'REPORTED - gone');
   });
-});
-
-describe('the status of a verdict of distributed mode', () => {
-  const [UP, DEAD] = ['up 4: REPORTED - available', 'down: REPORTED - gone'];
-  for (const [what, decided, local, peer, status] of [
-    ['names no member if this monitor sees the cache down too', DEAD, 'down', DEAD, 'REPORTED - gone'],
-    ['is the local one if only this monitor sees the cache down (D50)', UP, 'down', UP, 'as seen here'],
-    ['names the member that takes the cache down', DEAD, 'up 4', DEAD, 'REPORTED - gone; reported by tm-b'],
-    ['names no member if another group takes the cache down', DEAD, 'up 4', UP, 'REPORTED - gone'],
-  ] as const) {
-    it(what, () => {
-      const served = withOverrideCause(opinion(decided), verdict(local), [opinion(peer)], () => 'tm-b');
-      assert.deepEqual([served.isAvailable, statusText(served)], [decided === UP, status]);
-    });
-  }
 });

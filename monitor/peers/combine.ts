@@ -66,22 +66,6 @@ export function withOverloads(
   return isMeasured ? { verdict: kept, despiteOverload: null } : { verdict, despiteOverload: kept };
 }
 
-/** Gives a verdict of distributed mode the cause that `combine` gives when peers override the local one. */
-export function withOverrideCause(
-  decided: Verdict,
-  local: Verdict | null,
-  opinions: readonly PeerVerdict[],
-  reporterOf: ReporterOf,
-): Verdict {
-  if (local === null || local.isAvailable === decided.isAvailable) return decided;
-  if (decided.isAvailable) return { ...decided, cause: local.cause };
-  const against = opinions.find(({ isAvailable }) => !isAvailable);
-  return {
-    ...decided,
-    cause: { kind: 'overruled', by: against ? reporterOf(against) : null, cause: decided.cause },
-  };
-}
-
 /** Returns true if the monitors disagree about the availability of the cache. */
 export function isDisputed(local: Verdict | null, opinions: readonly PeerVerdict[]): boolean {
   const first = local ?? opinions[0];

@@ -3,17 +3,17 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
 import type { HealthProtocol } from '../config/settings.ts';
-import { CacheStates } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { statusText } from '../health/status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, serviceIds } from '../health/testing/builders.ts';
+import { DOWN } from '../health/verdict.ts';
+import { TestStates } from '../testing/test-states.ts';
 import { combine } from './combine.ts';
-import { CombinedStates } from './combined-states.ts';
+import type { CombinedStates } from './combined-states.ts';
 import type { PeerVerdict } from './peer-answer.ts';
-import { PeerRule } from './peer-rule.ts';
-import { PEERS, PeerStates, type PolledPeer } from './peer-states.ts';
+import type { PeerStates, PolledPeer } from './peer-states.ts';
 import { answered, answerOf, failed } from './testing/answers.ts';
 
 /** Wires up everything that decides availability, from polls to the combined states. */
@@ -22,21 +22,18 @@ class TestMonitor {
   /** Whether the cache was disputed, for each change that the history gets. */
   readonly disputes: boolean[] = [];
   readonly peers: PeerStates<string>;
-  readonly local: CacheStates;
+  readonly local: TestStates;
   readonly combined: CombinedStates;
-  readonly rule: PeerRule;
 
   constructor(isDistributed = false) {
     const onEvent = (event: AvailabilityEvent): void => void this.events.push(event);
-    this.peers = new PeerStates(PEERS, onEvent);
-    this.combined = new CombinedStates({
+    this.local = new TestStates(isDistributed ? 'groups' : 'legacy', {
       deliveryServices: new DeliveryServiceStates(onEvent),
       onEvent,
       onChange: ({ isDisputed }) => this.disputes.push(isDisputed),
     });
-    this.rule = new PeerRule(this.peers, this.combined, onEvent);
-    if (isDistributed) this.rule.apply = this.rule.decideOnAll;
-    this.local = new CacheStates(onEvent, (state, timeMs) => this.rule.localChanged(state, timeMs));
+    this.peers = this.local.peers;
+    this.combined = this.local.combined;
   }
 
   apply(
@@ -46,12 +43,11 @@ class TestMonitor {
   ): void {
     const config = configOf(monitoredCaches, { deliveryServices: serviceIds('demo') });
     this.peers.apply(names, 5000);
-    this.local.apply(config, 0);
-    this.rule.apply(this.local.sorted, config.deliveryServices, protocol, 0);
+    this.local.apply(config, 0, protocol);
   }
 
   peer(result: PolledPeer<string>): void {
-    this.rule.peersChanged(this.peers.record(result), result.endMs);
+    this.local.hear(result);
   }
 
   flags(name = 'edge-1'): string {
@@ -128,7 +124,7 @@ describe('a cache that fails here', () => {
   it('goes down when its peers are gone, by failure, age or config', () => {
     const gone: readonly ((monitor: TestMonitor) => void)[] = [
       (monitor) => monitor.peer(failed('tm-b')),
-      (monitor) => monitor.rule.peersChanged(monitor.peers.expire(5000, 5000), 5000),
+      (monitor) => monitor.local.rule.peersChanged(monitor.peers.expire(5000, 5000), 5000),
       (monitor) => monitor.apply([edge('edge-1'), edge('edge-2')], ['tm-c']),
     ];
     for (const leave of gone) {
@@ -161,7 +157,7 @@ describe('the `since` of a cache', () => {
     monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
     monitor.local.record(failedPoll({ endMs: 3000 }));
     assert.equal(since(monitor)?.isLonger, true, 'a peer keeps it up');
-    monitor.rule.peersChanged(monitor.peers.expire(5000, 5000), 5000);
+    monitor.local.rule.peersChanged(monitor.peers.expire(5000, 5000), 5000);
     assert.deepEqual(since(monitor), { timeMs: 5000, isLonger: false });
     monitor.local.record(failedPoll({ endMs: 6000 }, 'another reason'));
     assert.equal(since(monitor)?.timeMs, 5000);
@@ -284,7 +280,9 @@ describe('a delivery service', () => {
     const monitor = withPeer('pessimistic', true);
     monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' }, { demo: false, other: true })));
     assert.equal(monitor.combined.deliveryServices.isAvailable(demo), true);
-    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'down', 'edge-2': 'down' }, { demo: true })));
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' }, { demo: true })));
+    for (const { monitored } of monitor.local.sorted)
+      monitor.local.receive(monitored.name, { verdict: DOWN, from: 'tm-b', lastPollMs: 0, receivedMs: 0 });
     assert.equal(monitor.combined.deliveryServices.isAvailable(demo), false);
   });
 });

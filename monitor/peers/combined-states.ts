@@ -1,13 +1,13 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import type { Since, Stay } from '../api/shared-schemas.ts';
-import type { CacheState } from '../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import { type AvailabilityEvent, cacheEvent } from '../health/events.ts';
 import { noted } from '../health/explain.ts';
 import { findingsOf } from '../health/findings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
+import type { CacheView } from './cache-view.ts';
 import type { Decided } from './combine.ts';
 import { KeptVerdict, type Measure, Minimums } from './minimum.ts';
 import { PeerServices } from './peer-services.ts';
@@ -23,14 +23,14 @@ const NO_TIMES: readonly number[] = [];
 
 /** What a `Decider` has made of the verdicts on one cache. */
 export interface Decision extends Decided {
-  readonly state: CacheState;
-  /** True if this monitor and its peers do not all agree on the availability. */
+  readonly state: CacheView;
+  /** True if this monitor and its peers do not all agree on the availability. With groups it is never set. */
   readonly isDisputed: boolean;
 }
 
 /** The decided and the served verdict on one cache. */
 export class CombinedCache {
-  readonly state: CacheState;
+  readonly state: CacheView;
   /** These two are as in the last `Decision`. */
   decided: Verdict | null = null;
   despiteOverload: Verdict | null = null;
@@ -46,7 +46,7 @@ export class CombinedCache {
   changes = 0;
   #changeTimes = NO_TIMES;
 
-  constructor(state: CacheState) {
+  constructor(state: CacheView) {
     this.state = state;
   }
 

@@ -61,7 +61,7 @@ describe('health.fall 3 and health.rise 2', () => {
 
   it('ask for another poll over the same family while the result is open', () => {
     const cdn = start({ hasIpv6: true }).set(['a0'], { answer: 'dead' });
-    const state = cdn.first.states.get(cacheName('a0'));
+    const state = cdn.first.states.tracked.get(cacheName('a0'));
     const open: unknown[] = [];
     cdn.run(6, () => open.push(state?.undecided?.family ?? null));
     assert.deepEqual(open, ['ipv4', 'ipv4', 'ipv4', 'ipv4', 'ipv6', null]);
@@ -70,7 +70,7 @@ describe('health.fall 3 and health.rise 2', () => {
   it('ask for no poll over an address that a snapshot has removed', () => {
     const answer = (_: string, family: string) => (family === 'ipv6' ? 'dead' : 'good');
     const cdn = start({ hasIpv6: true }).set(['a0'], { answer }).run(2);
-    const state = cdn.first.states.get(cacheName('a0'));
+    const state = cdn.first.states.tracked.get(cacheName('a0'));
     assert.equal(state?.undecided?.family, 'ipv6');
     cdn.configure(['a0'], { hasIpv6: false });
     assert.equal(state?.undecided, null);

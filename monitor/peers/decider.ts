@@ -1,28 +1,28 @@
-import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import type { CacheName } from '../../common/ids.ts';
 import type { PathTime } from '../../common/path-time.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { HealthProtocol } from '../config/settings.ts';
-import type { CacheState } from '../health/cache-state.ts';
+import type { Others } from '../health/cache-inputs.ts';
+import type { HealthConfig } from '../health/cache-states.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Response } from '../health/response.ts';
-import type { PeerChange } from './peer-states.ts';
+import type { CacheViews } from './cache-views.ts';
+
+export interface DeciderPlan {
+  readonly health: Pick<HealthConfig, 'deliveryServices' | 'protocol'>;
+  readonly settings: { readonly healthProtocol: HealthProtocol };
+}
 
 /**
  * Turns the own verdicts and those of other monitors into the decided ones, and gives these to `CombinedStates`.
  * `PeerRule` does that in legacy mode, and `VerdictLoop` with groups.
  */
-export interface Decider {
-  /** True if other monitors check each poll before it counts. */
-  readonly isShared: boolean;
-  /** Decides on all caches of a new plan. */
-  apply(
-    states: readonly CacheState[],
-    deliveryServices: readonly DeliveryServiceId[],
-    protocol: HealthProtocol,
-    nowMs: number,
-  ): void;
-  localChanged(state: CacheState, timeMs: number): void;
-  peersChanged(change: PeerChange, timeMs: number): void;
+export interface Decider extends Others {
+  readonly views: Omit<CacheViews, 'apply' | `note${string}`>;
+  /** Decides on all caches, once `CacheStates` has applied a new plan. */
+  apply(plan: DeciderPlan, nowMs: number): void;
+  /** Ends the wait for the first result from a cache's new address or port. */
+  dropUnproven(cache: CacheName, nowMs: number): void;
   /** Takes each poll after `CacheStates` has recorded it. */
   polled(poll: ParsedPoll, response: Response): void;
   /** Called when a health poll has had no response for half its timeout, and is sent again. */

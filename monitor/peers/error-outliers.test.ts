@@ -52,7 +52,7 @@ describe('a cache with far more 5xx than its cachegroup', () => {
   });
 
   it('is forgotten when another monitor reports it down, with its last share', () => {
-    const cdn = new ProtectedCdn({}).set(['a0'], { errorShare: 0.5 }).run(20);
+    const cdn = new ProtectedCdn({ kind: 'groups' }).set(['a0'], { errorShare: 0.5 }).run(20);
     report(cdn, 'a0', DEAD, 0.5);
     assert.deepEqual(outliers(cdn.run(1)), []);
   });
@@ -94,7 +94,12 @@ describe('a cache with far more 5xx than its cachegroup', () => {
       const cdn = new ProtectedCdn({ cachegroups: { a: 8, b: 2501 } }).set(['a0'], { errorShare: 0.5 });
       const { states, combined } = cdn.first;
       const polledLocally = states.sorted.slice(0, polledHere);
-      const monitor = new ErrorOutliers({ polledLocally, eject() {}, endHold() {}, forgetErrors() {} });
+      const monitor = new ErrorOutliers({
+        polledLocally: polledLocally.map(({ state }) => state),
+        eject() {},
+        endHold() {},
+        forgetErrors() {},
+      });
       cdn.run(14, () => {
         monitor.review(hasSnapshots ? [...combined.sorted] : combined.sorted, cdn.nowMs, cdn.nowMs);
         assert.equal(monitor.get(cacheName('a0')) !== null, outliers(cdn).includes(cacheName('a0')));
@@ -239,9 +244,9 @@ for (const answer of ['good', 'dead'] as const) {
   it(`lifts no stored ejection when a lone monitor starts, and its first polls are ${answer}`, () => {
     const cdn = new ProtectedCdn({ maxErrorPercent: 10 }).set(['a0'], { errorShare: 1 });
     cdn.runUntil('a0', false);
-    const { hold } = cdn.first.states.get(cacheName('a0')) ?? assert.fail();
+    const { hold } = cdn.first.states.tracked.get(cacheName('a0')) ?? assert.fail();
     const { states, outliers, combined } = cdn.restart(0);
-    states.adoptHold(cacheName('a0'), hold);
+    states.tracked.adoptHold(cacheName('a0'), hold);
     outliers.review(combined.sorted, cdn.nowMs, cdn.nowMs);
     cdn.set(firstOf('a', 8), { answer }).run(3).set(['a0'], { answer: 'good' }).run(3);
     assert.deepEqual(cdn.set(firstOf('a', 8), { answer: 'good' }).run(3).down, ['a0']);
@@ -251,9 +256,9 @@ for (const answer of ['good', 'dead'] as const) {
 it('lifts no stored ejection when a monitor starts, and the ejected cache is the first that it polls', () => {
   const cdn = new ProtectedCdn({ maxErrorPercent: 10 }).set(['a0'], { errorShare: 1 });
   cdn.runUntil('a0', false);
-  const { hold } = cdn.first.states.get(cacheName('a0')) ?? assert.fail();
+  const { hold } = cdn.first.states.tracked.get(cacheName('a0')) ?? assert.fail();
   const { states, outliers, combined } = cdn.restart(0);
-  states.adoptHold(cacheName('a0'), hold);
+  states.tracked.adoptHold(cacheName('a0'), hold);
   states.record(goodPoll({ cache: 'a0', endMs: cdn.nowMs }));
   outliers.review(combined.sorted, cdn.nowMs, cdn.nowMs);
   assert.deepEqual(cdn.run(3).down, ['a0']);
@@ -268,7 +273,7 @@ it('takes an ejected cache back without delay if its poller and the last other c
 });
 
 it('counts an ejected cache while another monitor reports only that it does not answer', () => {
-  const cdn = new ProtectedCdn({ maxErrorPercent: 10 }).set(['a0', 'a1'], { errorShare: 1 });
+  const cdn = new ProtectedCdn({ maxErrorPercent: 10, kind: 'groups' }).set(['a0', 'a1'], { errorShare: 1 });
   cdn.runUntil('a0', false);
   report(cdn, 'a0', DEAD);
   assert.deepEqual(cdn.run(5).down, ['a0']);
@@ -277,6 +282,6 @@ it('counts an ejected cache while another monitor reports only that it does not 
 it('frees the slot of a fixed cache as soon as one optimistic monitor takes it back', () => {
   const cdn = new ProtectedCdn({ monitors: 2, maxErrorPercent: 10 });
   cdn.set(['a0'], { errorShare: 0.2 }).set(['a5'], { errorShare: 1 }).runUntil('a5', false);
-  cdn.monitors[1]?.states.endHold(cacheName('a5'), 'errors', cdn.nowMs);
+  cdn.monitors[1]?.states.tracked.endHold(cacheName('a5'), 'errors', cdn.nowMs);
   assert.deepEqual(cdn.set(['a5'], { errorShare: 0 }).run(5).down, ['a0']);
 });

@@ -1,7 +1,7 @@
 /** Finds the caches that serve far more 5xx than their cachegroup, and ejects them if their profile says so. */
 
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
-import { isKnown, isPolledLocally } from '../health/cache-state.ts';
+import { isPolledLocally } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { findingsOf } from '../health/findings.ts';
 import { isActive } from '../health/hold.ts';
@@ -107,7 +107,7 @@ export class ErrorOutliers {
       for (const cache of cachegroup) if (!cache.isAvailable) this.#unavailable.push(cache);
       if (suspects.length > 0) this.#eject(suspects, ejections, cachegroup.length, wallMs);
       // An ejection needs a better cache to take the traffic.
-      if (cachegroup.some(({ isAvailable, state }) => isAvailable || !isKnown(state))) continue;
+      if (cachegroup.some(({ isAvailable, state }) => isAvailable || !state.isKnown)) continue;
       // After a start or a network outage, the ejected cache may merely be the first to answer.
       for (const { cache, silentMs } of ejections)
         if (nowMs - silentMs >= CONFIRM_MS) this.#states.endHold(cache.monitored.name, 'errors', wallMs);
@@ -192,10 +192,8 @@ const marginOf = (cache: CombinedCache): number =>
   (limitOf(cache) === 0 ? MARGIN_PERCENT : Math.min(MARGIN_PERCENT, limitOf(cache))) / 100;
 
 /** Returns the share for which a cache is ejected, or null if it is not. */
-function ejectedShare(
-  { isAvailable, served: verdict, state: { hold } }: CombinedCache,
-  wallMs: number,
-): number | null {
+function ejectedShare({ isAvailable, served: verdict, state }: CombinedCache, wallMs: number): number | null {
+  const { hold } = state.state;
   // A cache that a peer keeps available takes no slot, although this monitor still holds it.
   if (isAvailable) return null;
   // The status of an ejected cache that fails may have only the error.

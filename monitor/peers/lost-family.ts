@@ -1,8 +1,9 @@
 /** Finds caches that are available over only one of their IP families. */
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
-import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
+import { hasOwnVerdict } from '../health/cache-state.ts';
 import { isUpOver } from '../health/family-events.ts';
 import { isPolledOver } from '../health/monitored-cache.ts';
+import type { CacheView } from './cache-view.ts';
 import type { CombinedCache, CombinedStates } from './combined-states.ts';
 
 /** Returns true if a cache is available, but not over this family, which it has and which is polled. */
@@ -20,7 +21,7 @@ export function isFamilyDown(
  * always the monitor's network, and the effect is that routers give clients no addresses of that family.
  */
 export function lostFamily(
-  caches: readonly CacheState[],
+  caches: readonly CacheView[],
   combined: Pick<CombinedStates, 'get'>,
   protocol: PollingProtocol,
 ): Family | null {

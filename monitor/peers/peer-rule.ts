@@ -1,109 +1,118 @@
-import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import type { CacheName } from '../../common/ids.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { HealthProtocol } from '../config/settings.ts';
-import type { CacheState } from '../health/cache-state.ts';
-import { type AvailabilityEvent, cacheEvent } from '../health/events.ts';
-import {
-  clearedText,
-  combine,
-  detectedText,
-  isDisputed,
-  withOverloads,
-  withOverrideCause,
-} from './combine.ts';
+import type { CacheStates } from '../health/cache-states.ts';
+import { cacheEvent } from '../health/events.ts';
+import { findingsOf } from '../health/findings.ts';
+import type { ParsedPoll } from '../health/parsed-poll.ts';
+import { type Audience, CacheView } from './cache-view.ts';
+import { CacheViews } from './cache-views.ts';
+import { clearedText, combine, detectedText, isDisputed, withOverloads } from './combine.ts';
 import type { CombinedStates, Decision } from './combined-states.ts';
-import type { Decider } from './decider.ts';
-import type { PeerVerdict } from './peer-answer.ts';
+import type { Decider, DeciderPlan } from './decider.ts';
 import type { PeerChange, PeerStates } from './peer-states.ts';
 
 /** The `Decider` of legacy mode: it applies Go's rule to the own verdict and those of the peers. */
 export class PeerRule implements Decider {
   readonly isShared = false;
+  readonly views: CacheViews;
   readonly #peers: PeerStates<string>;
   readonly #combined: CombinedStates;
-  readonly #onEvent: (event: AvailabilityEvent) => void;
-  readonly #overridden = new WeakSet<CacheState>();
+  readonly #audience: Audience;
+  readonly #overridden = new WeakSet<CacheView>();
   #protocol: HealthProtocol = 'optimistic';
 
-  constructor(
-    peers: PeerStates<string>,
-    combined: CombinedStates,
-    onEvent: (event: AvailabilityEvent) => void,
-  ) {
+  constructor(states: CacheStates, peers: PeerStates<string>, combined: CombinedStates, audience: Audience) {
+    this.views = new CacheViews(states, (state) => new CacheView(state));
     this.#peers = peers;
     this.#combined = combined;
-    this.#onEvent = onEvent;
+    this.#audience = audience;
   }
 
-  apply(
-    states: readonly CacheState[],
-    deliveryServices: readonly DeliveryServiceId[],
-    protocol: HealthProtocol,
-    nowMs: number,
-  ): void {
-    this.#combined.deliveryServices.countPeers(this.#peers, protocol);
-    this.decideOnAll(states, deliveryServices, protocol, nowMs);
-  }
-
-  decideOnAll(...[states, deliveryServices, protocol, nowMs]: Parameters<Decider['apply']>): void {
-    this.#protocol = protocol;
+  apply({ health, settings }: DeciderPlan, nowMs: number): void {
+    const { views } = this;
+    this.#protocol = settings.healthProtocol;
+    views.apply();
+    for (const view of views.sorted) {
+      views.noteOwn(view, view.verdict);
+      view.announceConfig(view.verdict, nowMs, this.#audience);
+    }
+    this.#combined.deliveryServices.countPeers(this.#peers, this.#protocol);
     this.#combined.apply(
-      states.map((state) => this.#decide(state, nowMs)),
-      deliveryServices,
+      views.sorted.map((view) => this.#decide(view, nowMs)),
+      health.deliveryServices,
       nowMs,
     );
   }
 
-  localChanged({ monitored }: CacheState, timeMs: number): void {
-    this.decideOn([monitored.name], timeMs);
+  polled({ cache, poller, family, endMs, monotonicMs }: ParsedPoll): void {
+    const view = this.views.get(cache);
+    if (view === undefined) return;
+    this.views.noteOwn(view, view.verdict);
+    if (poller === 'health' && view.state.decisiveMs === monotonicMs) this.#ownChanged(view, family, endMs);
   }
 
+  measured(cache: CacheName): void {
+    const view = this.views.get(cache);
+    if (view !== undefined) this.views.noteOwn(view, view.verdict);
+  }
+
+  dropUnproven(cache: CacheName, nowMs: number): void {
+    const view = this.views.get(cache);
+    const [family] = view?.unproven ?? [];
+    this.views.states.dropUnproven(cache);
+    if (view !== undefined && family !== undefined) this.#ownChanged(view, family, nowMs);
+  }
+
+  /** Decides again on the caches on which a peer's opinion has changed. */
   peersChanged({ caches, deliveryServices }: PeerChange, timeMs: number): void {
-    this.decideOn(caches, timeMs);
+    const views = caches.flatMap((name) => this.views.get(name) ?? []);
+    this.#combined.update(
+      views.map((view) => this.#decide(view, timeMs)),
+      timeMs,
+    );
     if (deliveryServices.length > 0) this.#combined.servicesChanged();
   }
 
-  decideOn(names: readonly CacheName[], timeMs: number): void {
-    const states = names.flatMap((name) => this.#combined.get(name)?.state ?? []);
-    this.#combined.update(
-      states.map((state) => this.#decide(state, timeMs)),
-      timeMs,
-    );
+  get hasAsked(): boolean {
+    return this.#peers.sorted.every(({ lastMs }) => lastMs !== null);
+  }
+
+  isFullOnPeer(cache: CacheName): boolean {
+    return this.#peers.opinions(cache).some(({ cause }) => findingsOf(cause).needs === 'rates');
   }
 
   // As in the Go monitor, each poll counts as it is.
-  polled(): void {}
-  retried(): void {}
-  measured(): void {}
+  sharedVerdict(): null {
+    return null;
+  }
   answersAny(): boolean {
     return false;
   }
+  retried(): void {}
   pathTo(): undefined {}
 
-  #decide(state: CacheState, timeMs: number): Decision {
-    const { monitored, verdict: local, decided } = state;
+  #ownChanged(view: CacheView, family: Family, timeMs: number): void {
+    const { verdict } = view;
+    if (verdict !== null && view.announce(verdict, family, timeMs, this.#audience))
+      this.#combined.update([this.#decide(view, timeMs)], timeMs);
+  }
+
+  #decide(view: CacheView, timeMs: number): Decision {
+    const [{ monitored, own }, protocol] = [view.state, this.#protocol];
     const { name } = monitored;
     // Traffic Ops decides whether a cache is in service, and peers may have an older snapshot.
     const opinions = monitored.status === 'REPORTED' ? this.#peers.opinions(name) : [];
-    const reporterOf = (opinion: PeerVerdict): string | null => this.#peers.reporterOf(name, opinion);
-    // In distributed mode, the state machine has counted the polls of the peers already.
-    const { verdict, despiteOverload } =
-      decided === null
-        ? withOverloads(
-            monitored,
-            combine(local, opinions, this.#protocol, reporterOf),
-            local,
-            opinions,
-            this.#protocol,
-          )
-        : withOverloads(monitored, withOverrideCause(decided, local, opinions, reporterOf), decided);
+    const combined = combine(own, opinions, protocol, (opinion) => this.#peers.reporterOf(name, opinion));
+    const { verdict, despiteOverload } = withOverloads(monitored, combined, own, opinions, protocol);
     // Peers that agree (D49) or an unpolled cache are not an override.
-    const isOverridden = local !== null && verdict?.isAvailable !== local.isAvailable;
-    if (isOverridden !== this.#overridden.has(state)) {
-      this.#overridden[isOverridden ? 'add' : 'delete'](state);
-      const view = { cache: name, local, peers: this.#peers.available };
-      const text = (isOverridden ? detectedText : clearedText)(view, this.#protocol);
-      this.#onEvent(cacheEvent(monitored, verdict, text, timeMs));
+    const isOverridden = own !== null && verdict?.isAvailable !== own.isAvailable;
+    if (isOverridden !== this.#overridden.has(view)) {
+      this.#overridden[isOverridden ? 'add' : 'delete'](view);
+      const override = { cache: name, local: own, peers: this.#peers.available };
+      const text = (isOverridden ? detectedText : clearedText)(override, protocol);
+      this.#audience.onEvent(cacheEvent(monitored, verdict, text, timeMs));
     }
-    return { state, verdict, despiteOverload, isDisputed: isDisputed(local, opinions) };
+    return { state: view, verdict, despiteOverload, isDisputed: isDisputed(own, opinions) };
   }
 }

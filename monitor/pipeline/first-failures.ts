@@ -1,7 +1,8 @@
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { findingLines } from '../health/cache-findings.ts';
-import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
+import { hasOwnVerdict } from '../health/cache-state.ts';
 import { statusWithAdvice } from '../health/status-text.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 
 /** Caches that fail within this time are logged together. Second opinions normally arrive within it too. */
 export const COLLECT_MS = 2000;
@@ -11,8 +12,8 @@ export class FirstFailures {
   readonly #warn: (message: string) => void;
   readonly #timers: Timers;
   /** The caches that have been available, or have been collected. */
-  readonly #seen = new WeakSet<CacheState>();
-  #collected: CacheState[] = [];
+  readonly #seen = new WeakSet<CacheView>();
+  #collected: CacheView[] = [];
   #timer: object | null = null;
 
   constructor(warn: (message: string) => void, timers = systemTimers) {
@@ -21,7 +22,7 @@ export class FirstFailures {
   }
 
   /** Call it after each poll. */
-  review(state: CacheState): void {
+  review(state: CacheView): void {
     if (this.#seen.has(state)) return;
     if (state.verdict?.isAvailable) this.#seen.add(state);
     if (!isDown(state)) return;
@@ -45,5 +46,5 @@ export class FirstFailures {
   }
 }
 
-const isDown = (state: CacheState): boolean =>
+const isDown = (state: CacheView): boolean =>
   state.monitored.status === 'REPORTED' && hasOwnVerdict(state) && state.verdict?.isAvailable === false;

@@ -14,7 +14,7 @@ for (const [fall, rise, downMs, upMs] of [
     const states = upStates({ hasIpv6: false, protection: { ...NO_PROTECTION, fall, rise } });
     const spanOf = (poll = goodPoll({ durationMs: 0 })): number => {
       states.record(poll);
-      const next = followUpOf(states.of(), poll, null, 6000);
+      const next = followUpOf(states.of().state, poll, null, 6000);
       return next === null ? 0 : next.afterMs + spanOf(poll);
     };
     assert.deepEqual([spanOf(failedPoll({ durationMs: 0 })), spanOf()], [downMs, upMs]);

@@ -26,9 +26,9 @@ it('a monitor without peers continues its hold after a restart', async (t) => {
   const { open, warnings } = setUp(t);
   const cdn = withHold();
   const before = cdn.run(1).status('a0');
-  await new ProtectionLoop(cdn.first.states, cdn.first.combined, open(), () => 0).stop();
+  await new ProtectionLoop(cdn.first.states.tracked, cdn.first.combined, open(), () => 0).stop();
   const { states, combined } = cdn.restart(0);
-  const protectionLoop = new ProtectionLoop(states, combined, open(), () => 0);
+  const protectionLoop = new ProtectionLoop(states.tracked, combined, open(), () => 0);
   await protectionLoop.start();
   protectionLoop.restoreHolds();
   assert.deepEqual([cdn.run(2).down, cdn.status('a0'), warnings], [['a0'], before, []]);
@@ -39,7 +39,7 @@ it('a monitor without holds writes no file', async (t) => {
   const { folder, open } = setUp(t);
   const file = open();
   await file.read();
-  await file.save(new ProtectedCdn({ maxHoldMs: 120_000 }).first.states.sorted);
+  await file.save(new ProtectedCdn({ maxHoldMs: 120_000 }).first.states.tracked.sorted);
   assert.deepEqual(readdirSync(folder), []);
 });
 
@@ -66,8 +66,8 @@ it('a file of version 1 is read, and any other is ignored with a warning', async
 it('a folder that is missing gives one warning', async (t) => {
   const { open, warnings } = setUp(t, 'missing/tmconfig.backup');
   const [file, cdn] = [open(), withHold()];
-  await file.save(cdn.first.states.sorted);
-  await file.save(cdn.set(['a1'], { answer: 'overloaded' }).run(1).first.states.sorted);
+  await file.save(cdn.first.states.tracked.sorted);
+  await file.save(cdn.set(['a1'], { answer: 'overloaded' }).run(1).first.states.tracked.sorted);
   assert.equal(warnings.length, 1);
   assert.match(warnings[0] ?? '', /^cannot write the holds to .*; they stay in force/);
 });

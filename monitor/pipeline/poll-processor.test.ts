@@ -98,7 +98,7 @@ it('a refused connection counts immediately in legacy mode', async (t) => {
   t.mock.method(net, 'connect', refused);
   const legacy = pollingOf(t);
   legacy.apply(at('192.0.2.1'));
-  await until('the cache was polled', () => legacy.states.polls > 0);
+  await until('the cache was polled', () => legacy.states.tracked.polls > 0);
   assert.match(statusText(legacy.states.get(edge1)?.verdict), /connection refused/);
 });
 
@@ -120,9 +120,9 @@ for (const [what, address, polls] of [
     const [result, handle] = await queued;
     t.mock.method(net, 'connect', refused);
     apply({ port, ...at(address) });
-    const before = states.polls;
+    const before = states.tracked.polls;
     finish(handle({ kind: 'sample', sample: sample() }, result));
-    assert.equal(states.polls - before, polls);
+    assert.equal(states.tracked.polls - before, polls);
   });
 }
 

@@ -11,6 +11,7 @@ import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { type ParsedPoll, type PollerName, wholeMs } from '../health/parsed-poll.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import type { Decider } from '../peers/decider.ts';
+import type { ReadinessGate } from '../peers/readiness-gate.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
 import { GzipGuard } from '../poll/gzip-guard.ts';
@@ -38,8 +39,7 @@ export interface PollProcessorOptions {
   readonly states: CacheStates;
   readonly statistics: Statistics;
   readonly decider: Decider;
-  /** Called when a poll changes the availability of a cache, or loses or restores the path to it. */
-  readonly notifyPeers: () => void;
+  readonly gate: Pick<ReadinessGate, 'update'>;
   readonly onError: (message: string) => void;
   /** Called with problems in Traffic Ops or on a cache that an administrator should correct. */
   readonly onWarning: (message: string) => void;
@@ -244,35 +244,38 @@ export class PollProcessor {
     const poll = this.#stepChecks.review(state, parsed, this.#intervalsMs.health);
     if (poll === null) return { afterMs: REPEAT_MS, family: parsed.family };
     const { cache, outcome, endMs, durationMs } = poll;
-    const before = state.firstHand ?? state.verdict;
-    this.#record(state, poll, result);
+    const { decider } = this.#options;
+    const before = state.own;
+    this.#record(poll, result);
     const { health } = state.polls;
     // Once a failure counts, a skipped poll would only delay the cache's return.
     if (outcome.kind === 'error' && state.undecided === null) this.#pollers.health.keepRegularPoll(cache);
     this.recent.record(cache, {
       timeMs: endMs,
-      isAvailable: state.verdict?.isAvailable ?? false,
+      isAvailable: decider.views.get(cache)?.verdict?.isAvailable ?? false,
       isAnswered: outcome.kind === 'sample',
       loadAverage: state.monitored.hasNoPayload ? null : (health.vitals?.loadAverage ?? 0),
       kbpsOut: health.vitals?.kbpsOut ?? 0,
       durationMs: wholeMs(durationMs, poll.serviceMs),
     });
-    return followUpOf(state, poll, before, this.#intervalsMs.health);
+    return followUpOf(state, poll, before, this.#intervalsMs.health, decider.isShared);
   }
 
   #recordStatPoll(state: CacheState, poll: ParsedPoll, result: PollResult): void {
-    this.#record(state, poll, result);
+    this.#record(poll, result);
     if (state.polls.needsHealthPoll) this.pollSoon(poll.cache);
     // The statistics of a good answer take long, so `#handleQueued` records them in steps.
     if (poll.outcome.kind === 'error') finish(this.#stats.record(poll, result.target.format));
   }
 
-  #record(state: CacheState, poll: ParsedPoll, result: PollResult): void {
-    const { states, decider, notifyPeers } = this.#options;
-    if (states.record(poll)) notifyPeers();
+  #record(poll: ParsedPoll, result: PollResult): void {
+    const { states, decider, gate } = this.#options;
+    states.record(poll);
     decider.polled(poll, responseOf(result));
+    gate.update();
     this.#thresholds.review(states.polledLocally, result.monotonicMs, this.#intervalsMs.health);
-    this.#firstFailures.review(state);
+    const view = decider.views.get(poll.cache);
+    if (view !== undefined) this.#firstFailures.review(view);
   }
 }
 

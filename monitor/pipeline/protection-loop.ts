@@ -58,7 +58,12 @@ export class ProtectionLoop {
   }
 
   #tick(): void {
-    if (this.#states.isComplete) this.#stored = new Map();
+    if (
+      this.#stored.size > 0 &&
+      this.#states.isLocalComplete &&
+      this.#combined.sorted.every(({ state }) => state.isKnown)
+    )
+      this.#stored = new Map();
     const nowMs = monotonicNow();
     this.#olderPeers?.review(nowMs);
     this.#combined.reviewMinimums(Date.now());

@@ -85,7 +85,7 @@ describe('a monitor with stat polls on demand', () => {
       receive,
       poll,
       isOn: () => monitoring.applied?.caches.settings.statPolling,
-      isUp: () => monitoring.states.get(edge1)?.verdict?.isAvailable,
+      isUp: () => monitoring.states.get(edge1)?.own?.isAvailable,
       serviceEvents: () => events.mock.calls.filter(({ arguments: [{ name }] }) => name === demo).length,
       fillMemory(): void {
         rss.mock.mockImplementation(() => 1000 * 2 ** 20);

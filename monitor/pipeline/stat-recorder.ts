@@ -6,6 +6,7 @@ import { responseCounts } from '../health/error-window.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Decider } from '../peers/decider.ts';
+import type { ReadinessGate } from '../peers/readiness-gate.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import { sumResponses } from '../stats/traffic-counters.ts';
 import type { AnswerWarnings } from './answer-warnings.ts';
@@ -16,6 +17,7 @@ export interface StatRecorderOptions {
   readonly statistics: Statistics;
   readonly warnings: AnswerWarnings;
   readonly decider: Decider;
+  readonly gate: Pick<ReadinessGate, 'update'>;
 }
 
 /** Passes the results of stat polls to the statistics. */
@@ -81,6 +83,7 @@ export class StatRecorder {
     if (outcome.kind === 'error') return;
     if (isEnough) states.markPolled(cache);
     decider.measured(cache);
+    this.#options.gate.update();
     const omission = statistics.history.of(cache)?.truncationWarning ?? null;
     if (omission !== null) warnings.warn(cache, 'history', omission, polledMs);
   }

@@ -63,7 +63,7 @@ function cdnOf() {
       endMs += 1000;
       poll('edge-1', first);
       poll('edge-2', second);
-      watcher.review(states.polledLocally, endMs);
+      watcher.review(states.tracked.polledLocally, endMs);
       return states.of().verdict?.isAvailable ? '+' : '-';
     }).join('');
   return { run, warnings };

@@ -1,6 +1,6 @@
 /** Reads the filters of `/api/caches` and `/api/targets`. The OpenAPI description has their rules. */
 import { bareName } from '../../common/final-dot.ts';
-import type { CacheState } from '../health/cache-state.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import { type Query, quoted } from './http/url.ts';
 
 export const CACHE_FILTERS = ['state', 'cachegroup', 'name'] as const;
@@ -10,7 +10,7 @@ const STATES = ['available', 'down', 'unknown'] as const;
 /** The state that routers get. `unknown`: no monitor has polled the cache yet, or it is OFFLINE. */
 export type TableState = (typeof STATES)[number];
 
-export function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
+export function tableState({ verdict }: CacheView, isAvailable: boolean): TableState {
   if (isAvailable) return 'available';
   return verdict === null ? 'unknown' : 'down';
 }
@@ -22,8 +22,8 @@ export const hasFilter = (query: Query): boolean =>
 /** Returns a test for caches that have one of the values of each filter, or an error message. */
 export function cacheFilter(
   query: Query,
-  stateOf: (cache: CacheState) => TableState,
-): ((cache: CacheState) => boolean) | string {
+  stateOf: (cache: CacheView) => TableState,
+): ((cache: CacheView) => boolean) | string {
   const unknown = valuesOf(query, 'state').find(
     (value) => !STATES.some((one) => one === value.toLowerCase()),
   );

@@ -5,26 +5,26 @@ import { cacheName } from '../../common/ids.ts';
 import type { CacheServer } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
-import type { CacheState } from '../health/cache-state.ts';
 import { statusText } from '../health/status-text.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import type { Route } from './http/app.ts';
 import { type Reply, textError, unavailable } from './http/reply.ts';
 import { decodedPath, quoted } from './http/url.ts';
 import { type RefusalSource, refusalOf } from './refusal.ts';
 import type { Served } from './served.ts';
 
-type Source = RefusalSource & Pick<Served, 'states' | 'combined' | 'snapshots'>;
-type Index = ReadonlyMap<string, readonly CacheState[]>;
+type Source = RefusalSource & Pick<Served, 'views' | 'combined' | 'snapshots'>;
+type Index = ReadonlyMap<string, readonly CacheView[]>;
 
 const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
 
 export function cacheHealthRoute(source: Source): Route {
-  const { states } = source;
-  const indexes = new WeakMap<readonly CacheState[], Index>();
-  const find = (typed: string): readonly CacheState[] => {
-    const named = states.get(cacheName(typed));
+  const { views } = source;
+  const indexes = new WeakMap<readonly CacheView[], Index>();
+  const find = (typed: string): readonly CacheView[] => {
+    const named = views.get(cacheName(typed));
     if (named !== undefined) return [named];
-    const index = indexes.getOrInsertComputed(states.configured, () => indexOf(source));
+    const index = indexes.getOrInsertComputed(views.configured, () => indexOf(source));
     return (index.get(keyOf(typed)) ?? []).filter((state) => isPublished(source, state, typed));
   };
   return {
@@ -64,13 +64,13 @@ export function cacheHealthRoute(source: Source): Route {
 }
 
 /** While a cache moves, its verdict may still be that of the old address. So the old one is known, and the new one is not. */
-function isPublished({ snapshots }: Source, { monitored }: CacheState, typed: string): boolean {
+function isPublished({ snapshots }: Source, { monitored }: CacheView, typed: string): boolean {
   const server = snapshots.moves.movingFrom(monitored.name) ?? monitored.server;
   return familyOf(typed) === undefined || keysOf(server).includes(keyOf(typed));
 }
 
 /** Returns the verdict that routers get. */
-function healthOf({ combined }: Source, { monitored }: CacheState, family: Family | undefined): Reply {
+function healthOf({ combined }: Source, { monitored }: CacheView, family: Family | undefined): Reply {
   const verdict = combined.get(monitored.name)?.served ?? null;
   const isAvailable = verdict?.isAvailable === true;
   const reason = verdict === null ? `${monitored.server.status} - no verdict` : statusText(verdict);
@@ -94,9 +94,9 @@ function keysOf(server: CacheServer): readonly string[] {
   return keys.flatMap((key) => (key ? keyOf(key) : []));
 }
 
-function indexOf({ states, snapshots }: Source): Index {
-  const index = new Map<string, CacheState[]>();
-  for (const state of states.configured) {
+function indexOf({ views, snapshots }: Source): Index {
+  const index = new Map<string, CacheView[]>();
+  for (const state of views.configured) {
     const { name, server } = state.monitored;
     const from = snapshots.moves.movingFrom(name);
     const oldAddresses = from === undefined ? [] : keysOf(from).filter(familyOf);

@@ -3,14 +3,14 @@ import { it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { NO_VALUES } from '../fleet/values/cache-values.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
-import { cacheServer, statesOf } from '../testing/configs.ts';
+import { cacheServer, groupStatesOf } from '../testing/configs.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 
 const edge1 = cacheName('edge-1');
 
 for (const isAvailable of [true, false]) {
   it(`interfaces that others poll are ${isAvailable ? 'up' : 'down'} with their cache`, () => {
-    const states = statesOf({ caches: [cacheServer('edge-1')] });
+    const states = groupStatesOf({ caches: [cacheServer('edge-1')] });
     states.setPolledElsewhere(new Set([edge1]));
     const verdict = {
       isAvailable,

@@ -1,24 +1,24 @@
 import type { NetworkInterface } from '../../common/snapshot/monitoring.ts';
 import type { CacheStatus } from '../api/go-routes.ts';
 import type { CacheValues } from '../fleet/values/cache-values.ts';
-import { type CacheState, judgedBy } from '../health/cache-state.ts';
 import { type Cause, NO_CAUSE } from '../health/cause.ts';
 import { float64, int64 } from '../health/go-numbers.ts';
 import { wholeMs } from '../health/parsed-poll.ts';
 import { statusText } from '../health/status-text.ts';
 import { interfaceVitals, type Vitals } from '../health/vitals.ts';
+import { type CacheView, judgedBy } from '../peers/cache-view.ts';
 import { objectParts } from './http/pieces.ts';
 import { type Marks, type MarksOf, NO_MARKS } from './protection-marks.ts';
 
 /** Writes `/api/cache-statuses`. As in the Go monitor, an unknown value is 0. */
 export const cacheStatusParts = (
-  caches: readonly CacheState[],
-  valuesOf: (state: CacheState) => CacheValues,
+  caches: readonly CacheView[],
+  valuesOf: (state: CacheView) => CacheValues,
   marksOf: MarksOf = () => NO_MARKS,
 ): Iterable<string> =>
   objectParts(caches, (state) => [state.monitored.name, cacheStatus(state, valuesOf(state), marksOf(state))]);
 
-function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): CacheStatus {
+function cacheStatus(state: CacheView, values: CacheValues, marks: Marks): CacheStatus {
   const { monitored } = state;
   const verdict = marks.kept?.verdict ?? state.verdict;
   const { health, stat } = state.polls;
@@ -50,17 +50,17 @@ function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): Cach
 const ONLINE: Cause = { kind: 'online', interfaces: [] };
 
 /** Returns the cause of this monitor's verdict. With `marks`, it says so if a minimum keeps the cache available. */
-export const localCause = ({ monitored, verdict }: CacheState, marks?: Marks): Cause =>
+export const localCause = ({ monitored, verdict }: CacheView, marks?: Marks): Cause =>
   marks?.kept?.verdict.cause ?? (monitored.status === 'ONLINE' ? ONLINE : (verdict?.cause ?? NO_CAUSE));
 
 /** Returns the text of `localCause`, which is empty if there is no verdict yet. */
-export const localStatusText = (state: CacheState, marks?: Marks): string =>
+export const localStatusText = (state: CacheView, marks?: Marks): string =>
   statusText({ cause: localCause(state, marks) });
 
 /** Returns the published status of one configured interface. */
 export function interfaceStatus(
   networkInterface: NetworkInterface,
-  state: CacheState,
+  state: CacheView,
   values: CacheValues,
 ): CacheStatus['interfaces'][string] {
   if (state.monitored.status === 'ONLINE') {
@@ -95,7 +95,7 @@ export function interfaceStatus(
 /** Other monitors report only a cache's total traffic. That is an interface's if no other one is monitored. */
 export const soleInterfaceKbps = (
   { monitor }: NetworkInterface,
-  { monitored }: CacheState,
+  { monitored }: CacheView,
   { kbps }: CacheValues,
 ): number | null => (monitor && monitored.monitoredInterfaces.length === 1 ? kbps : null);
 
@@ -114,5 +114,5 @@ function interfaceProblem(
 /**
  * Returns the values of the last health poll, or null while the cache does not respond: they would be stale.
  */
-export const currentVitals = ({ polls: { health } }: CacheState): Vitals | null =>
+export const currentVitals = ({ polls: { health } }: CacheView): Vitals | null =>
   health.isAnswering ? health.vitals : null;

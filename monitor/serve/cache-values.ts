@@ -5,7 +5,8 @@ import {
   withCapacityOf,
 } from '../fleet/values/cache-values.ts';
 import { polledValues } from '../fleet/values/polled-values.ts';
-import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
+import { isPolledLocally } from '../health/cache-state.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import type { Route } from './http/app.ts';
 import type { Served } from './served.ts';
 import { reportedKbps } from './totals.ts';
@@ -24,7 +25,7 @@ export const watchingValues =
 /** Returns the values of a monitor that reaches a cache while its scheduled polls fail, or null. */
 export const substituteOf = (
   served: Served,
-  state: CacheState,
+  state: CacheView,
   polled = polledValues(served.groups?.values ?? null, state),
 ): Substitute | null =>
   isAnswered(polled) || state.phase === 'online'
@@ -32,7 +33,7 @@ export const substituteOf = (
     : (served.groups?.values.substituteOf(state.monitored.name) ?? null);
 
 /** Returns the current measurements of a cache, whichever monitor reaches it. */
-export function shownValues(served: Served, state: CacheState): ShownValues {
+export function shownValues(served: Served, state: CacheView): ShownValues {
   const { name } = state.monitored;
   const { traffic } = served.statistics;
   const polled = polledValues(served.groups?.values ?? null, state);

@@ -40,7 +40,10 @@ describe('the views of CrStates in legacy mode', () => {
     const { states } = threeCaches();
     const views = crStatesViews(states, states.combined, null);
     for (const view of [views.all, views.raw, views.local]) assert.equal(namesOf(view).length, 3);
-    assert.equal(views.raw.sorted, states.sorted);
+    assert.deepEqual(
+      views.raw.sorted.map(({ served }) => served),
+      states.sorted.map(({ verdict }) => verdict),
+    );
     assert.equal(views.local, views.all);
   });
 });

@@ -1,13 +1,13 @@
 import type { CacheName } from '../../common/ids.ts';
-import type { CacheState } from '../health/cache-state.ts';
-import type { CacheStates } from '../health/cache-states.ts';
+import type { CacheView } from '../peers/cache-view.ts';
+import type { CacheViews } from '../peers/cache-views.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import type { CrStatesView, PublishedCache } from './cr-states.ts';
 
 /** Selects the verdicts that other monitors get in distributed mode. */
 export interface GroupVerdicts {
   /** The caches that this monitor polls itself and has a verdict on, sorted by name. */
-  readonly ownCaches: readonly CacheState[];
+  readonly ownCaches: readonly CacheView[];
   /**
    * Returns true if this monitor's group polls the cache, or is still handing it over, and has a verdict on
    * it.
@@ -30,7 +30,7 @@ export interface CrStatesViews {
  * @param newNames returns the former names that routers may still know, each with the current one
  */
 export function crStatesViews(
-  states: CacheStates,
+  views: Pick<CacheViews, 'sorted'>,
   combined: CombinedStates,
   group: GroupVerdicts | null,
   newNames: () => NewNames = () => [],
@@ -38,7 +38,7 @@ export function crStatesViews(
   const all = viewOf(() => withFormerNames(combined, newNames()), combined.deliveryServices);
   if (group === null) {
     const forPeers = { staysForPeers: () => combined.stays(Date.now()) };
-    const raw = viewOf(() => states.sorted.map(asRaw), combined.localServices, forPeers);
+    const raw = viewOf(() => views.sorted.map(asRaw), combined.localServices, forPeers);
     return { all, raw, local: all };
   }
   const groupCaches = (): CrStatesView['sorted'] =>
@@ -50,7 +50,7 @@ export function crStatesViews(
   };
 }
 
-export const asRaw = ({ monitored, verdict, lastPollMs }: CacheState): PublishedCache => ({
+export const asRaw = ({ monitored, verdict, lastPollMs }: CacheView): PublishedCache => ({
   monitored,
   served: verdict,
   lastPollMs,

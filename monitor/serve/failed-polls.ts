@@ -1,7 +1,8 @@
 import { plural } from '../../common/message-text.ts';
-import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
+import { isPolledLocally } from '../health/cache-state.ts';
 import { shortError } from '../health/parse-status-text.ts';
 import { oneLine } from '../history/causes/texts.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 
 const MAX_CAUSES = 2;
 const MAX_CAUSE_LENGTH = 45;
@@ -10,7 +11,7 @@ const MAX_CAUSE_LENGTH = 45;
  * Summarizes this monitor's latest polls if all have failed, such as `connection refused (3 caches)`. Returns null
  * if one has succeeded, or none has ended yet.
  */
-export function failedPolls(caches: readonly CacheState[]): string | null {
+export function failedPolls(caches: readonly CacheView[]): string | null {
   const errors: string[] = [];
   for (const state of caches) {
     const { last } = state.polls.health;

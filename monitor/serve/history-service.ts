@@ -42,7 +42,7 @@ export class HistoryService {
     });
     const source: RecorderSource = {
       ...served,
-      failedPolls: () => failedPolls(served.states.sorted),
+      failedPolls: () => failedPolls(served.views.sorted),
       valuesOf: ({ state }) => shownValues(served, state),
       usage: () => usageOf(served),
       fullCachegroups: (usage) => fullCachegroupsOf(served, usage),

@@ -5,9 +5,10 @@ import { FLAGS } from '../api/observations-route.ts';
 import { readReportRequest } from '../fleet/reports/report-format.ts';
 import { receivedCause, sentFindings } from '../health/explain.ts';
 import { statusText } from '../health/status-text.ts';
-import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../testing/configs.ts';
+import { upFromOf } from '../peers/cache-view.ts';
+import { cacheServer, groupStatesOf, recordError, recordGood, recordPathLost } from '../testing/configs.ts';
 import { verdictsOf } from '../testing/group-verdicts.ts';
-import { findLostPaths, upFromOf } from './lost-paths.ts';
+import { findLostPaths } from './lost-paths.ts';
 
 const NOW_MS = Date.UTC(2026, 4, 7);
 const edge = cacheName('edge-1');
@@ -37,7 +38,7 @@ function verdictWithLostPath() {
 }
 
 describe('the group that reaches a cache while its own monitors cannot', () => {
-  const statesWith = () => statesOf({ caches: [cacheServer(edge)] });
+  const statesWith = () => groupStatesOf({ caches: [cacheServer(edge)] });
   const upFrom = (states: ReturnType<typeof statesWith>): string | null => {
     const state = states.get(edge);
     assert.ok(state !== undefined);
@@ -81,7 +82,7 @@ describe('the lost paths of a monitor', () => {
   const [london, paris] = [cachegroupName('cg-london'), cachegroupName('cg-paris')];
 
   it('are counted by cachegroup and by the group that reaches the caches', () => {
-    const states = statesOf({
+    const states = groupStatesOf({
       caches: [
         ...['edge-1', 'edge-2', 'edge-3'].map((name) => cacheServer(name, { cachegroup: london })),
         ...['edge-4', 'edge-5'].map((name) => cacheServer(name, { cachegroup: paris })),

@@ -1,6 +1,4 @@
-import type { CacheState } from '../health/cache-state.ts';
-
-export { upFromOf } from '../health/cache-state.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 
 /** Caches of one cachegroup that this monitor cannot reach, while the group `upFrom` can. */
 export interface LostPath {
@@ -10,7 +8,7 @@ export interface LostPath {
 }
 
 /** Counts only this monitor's own polls, not the reports of others. */
-export function findLostPaths(caches: readonly CacheState[]): readonly LostPath[] {
+export function findLostPaths(caches: readonly CacheView[]): readonly LostPath[] {
   const paths = new Map<string, LostPath>();
   caches.forEach(({ upFrom: groups, monitored }) => {
     const upFrom = groups.ipv4 ?? groups.ipv6;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cachegroupName, cdnName, groupName, monitorName } from '../../common/ids.ts';
+import { cachegroupName, cacheName, cdnName, groupName, monitorName } from '../../common/ids.ts';
 import type { Assignment } from '../fleet/assignment/offers.ts';
 import { groupsView } from '../fleet/groups-view.ts';
 import { MemberRow } from '../fleet/verdicts/roster-rows.ts';
@@ -8,7 +8,7 @@ import { parseStatusText } from '../health/parse-status-text.ts';
 import { legacyView } from '../peers/groups-view.ts';
 import { NO_ANSWER } from '../peers/peer-answer.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
-import { cacheServer, monitoringConfig, recordGood, statesOf } from '../testing/configs.ts';
+import { cacheServer, groupStatesOf, monitoringConfig, recordGood, statesOf } from '../testing/configs.ts';
 import { monitorGroups } from './monitor-groups.ts';
 
 const NOW_MS = 1_000_000;
@@ -97,8 +97,9 @@ describe('/api/monitor-groups', () => {
   });
 
   it('has the source of the verdict on each cache, and its age', () => {
-    const states = statesOf({ caches: ['far', 'new', 'own'].map((name) => cacheServer(name)) });
-    recordGood(states, 'own', NOW_MS - 100);
+    const states = groupStatesOf({ caches: ['far', 'new', 'own'].map((name) => cacheServer(name)) });
+    for (const ageMs of [200, 100]) recordGood(states, 'own', NOW_MS - ageMs);
+    states.markPolled(cacheName('own'));
     const [far] = states.sorted;
     assert.ok(far !== undefined);
     states.receive(far.monitored.name, {

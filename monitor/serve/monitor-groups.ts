@@ -3,7 +3,8 @@ import type { CacheName, GroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { GroupMember, MonitorGroup, MonitorGroups } from '../api/operations-routes.ts';
-import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
+import { isPolledLocally } from '../health/cache-state.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
 import type { PeerContact } from '../peers/peer-states.ts';
 import { withShortError } from './failed-polls.ts';
@@ -17,8 +18,8 @@ import type { Served } from './served.ts';
  */
 export function monitorGroups(
   view: GroupsView,
-  caches: readonly CacheState[],
-  groupOf: (cache: CacheState) => GroupName | null,
+  caches: readonly CacheView[],
+  groupOf: (cache: CacheView) => GroupName | null,
   self: string,
   nowMs: number,
   isUnknown: (cache: CacheName) => boolean = () => false,
@@ -41,7 +42,7 @@ export function monitorGroups(
   return `${head.slice(0, -1)},"caches":{${members.join(',')}}}`;
 }
 
-function cacheEntry(state: CacheState, group: GroupName | null, self: string, nowMs: number) {
+function cacheEntry(state: CacheView, group: GroupName | null, self: string, nowMs: number) {
   const { monitored, source, lastPollMs } = state;
   const cachegroup = monitored.server.cachegroup;
   // The age of a received verdict counts from its arrival, because the sender's clock may differ from ours.

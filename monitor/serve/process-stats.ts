@@ -1,7 +1,7 @@
 import { PerformanceObserver } from 'node:perf_hooks';
 import type { ProcessStats } from '../api/go-routes.ts';
-import type { CacheState } from '../health/cache-state.ts';
 import { float64, int64, uint64 } from '../health/go-numbers.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import type { Identity } from './identity.ts';
 
@@ -37,12 +37,12 @@ const NO_PEER_MS = 9223372036854;
 export function processStats(
   identity: Identity,
   runtime: ProcessState,
-  caches: readonly CacheState[],
+  caches: readonly CacheView[],
   peers: readonly PeerState<string>[],
 ): string {
   const oldest = oldestPolled(peers);
   const spans: number[] = [];
-  let slowest: CacheState | undefined;
+  let slowest: CacheView | undefined;
   for (const state of caches) {
     const { spanMs } = state.polls.health;
     if (spanMs <= 0) continue;

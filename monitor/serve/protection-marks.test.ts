@@ -9,7 +9,7 @@ import { heldCause } from '../health/overload.ts';
 import { parseStatusText } from '../health/parse-status-text.ts';
 import { CdnHistory } from '../history/cdn-history.ts';
 import type { Suspect } from '../peers/error-outliers.ts';
-import { cacheServer, profile, statesOf } from '../testing/configs.ts';
+import { cacheServer, groupStatesOf, profile } from '../testing/configs.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { parseQuery } from './http/url.ts';
 import { protectionValues } from './metrics/protection.ts';
@@ -34,7 +34,7 @@ function cachegroup(reasons: readonly (string | Cause)[], parameters: Readonly<R
     'health.min.available.percent': 'health.min.available.percent' in parameters ? 0 : 75,
   };
   const caches = names.map((name) => cacheServer(name));
-  const states = statesOf({ caches, profiles: [profile({ protection })], parameters });
+  const states = groupStatesOf({ caches, profiles: [profile({ protection })], parameters });
   states.setPolledElsewhere(new Set(names));
   const report = (index: number, reason: string | Cause): void => {
     const isAvailable = reason === 'available';

@@ -1,8 +1,8 @@
 /** What the rules of docs/concepts/protections.md do to a cache now, for the routes and the metrics. */
 
-import type { CacheState } from '../health/cache-state.ts';
 import { findingsOf } from '../health/findings.ts';
 import { type Hold, type HoldReason, reasonOf } from '../health/hold.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import type { Outlier } from '../peers/error-outliers.ts';
 import type { KeptVerdict } from '../peers/minimum.ts';
 import type { Served } from './served.ts';
@@ -18,12 +18,12 @@ export interface Marks {
 
 export const NO_MARKS: Marks = { kept: null, hold: null, outlier: null };
 
-export type MarksOf = (state: CacheState) => Marks;
+export type MarksOf = (state: CacheView) => Marks;
 
 /** Returns `NO_MARKS` itself for a cache that has none. */
 export function marksOf(
   { combined, outliers }: Pick<Served, 'combined' | 'outliers'>,
-  { monitored: { name } }: CacheState,
+  { monitored: { name } }: CacheView,
 ): Marks {
   const cache = combined.get(name);
   if (cache === undefined) return NO_MARKS;

@@ -14,13 +14,14 @@ import type { OtherMonitors } from '../fleet/statistics/statistics-format.ts';
 import type { RemoteDetails } from '../fleet/values/remote-details.ts';
 import type { ValuesExchange } from '../fleet/values/values-exchange.ts';
 import type { Blindness } from '../fleet/verdicts/blindness.ts';
-import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { EventRing } from '../health/events.ts';
 import type { MonitorStarts } from '../history/causes/monitor-starts.ts';
 import type { CdnHistory } from '../history/cdn-history.ts';
 import type { RouterActivity } from '../history/router-activity.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
+import type { Decider } from '../peers/decider.ts';
 import type { ErrorOutliers } from '../peers/error-outliers.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerContact, PeerStates } from '../peers/peer-states.ts';
@@ -55,6 +56,7 @@ export interface ServedGroups extends GroupVerdicts {
   readonly blindness: Readonly<Pick<Blindness, 'reason' | 'uplinkProblem'>>;
   /** Returns true if no monitor can confirm the verdict on a cache now. */
   isUnknown(cache: CacheName): boolean;
+  isDisputed(cache: CacheName): boolean;
   /** Returns the observations that another monitor asks for, or null until there is a plan. */
   report(request: ReportRequest, sender?: Sender): Report | null;
   /** Returns the group that has to poll a cache, or null if the cache is unknown. */
@@ -90,7 +92,7 @@ export interface ServedSecondOpinions {
 /** The assignment, and the group of each cache. */
 export interface ServedGroupsView {
   readonly view: GroupsView;
-  readonly groupOf: (cache: CacheState) => GroupName | null;
+  readonly groupOf: (cache: CacheView) => GroupName | null;
 }
 
 /**
@@ -99,8 +101,8 @@ export interface ServedGroupsView {
  */
 export interface Served {
   readonly identity: Identity;
-  /** The verdicts of this monitor. */
   readonly states: CacheStates;
+  readonly views: Decider['views'];
   /** The combined verdicts of this monitor and its peers. */
   readonly combined: CombinedStates;
   readonly outliers: Pick<ErrorOutliers, 'get'>;

@@ -3,7 +3,7 @@ import { planProbes } from '../../common/snapshot/cache-probes.ts';
 import { urlHost } from '../../common/snapshot/health-url.ts';
 import type { CacheServer, Profile } from '../../common/snapshot/monitoring.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
-import type { CacheState } from '../health/cache-state.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import { CACHE_FILTERS, cacheFilter, type TableState, tableState } from './cache-filter.ts';
 import type { Route } from './http/app.ts';
 import { arrayParts, coalesced } from './http/pieces.ts';
@@ -27,14 +27,14 @@ export const targetsRoute = (served: Served): Route => ({
     const port = query.get('port')?.join(',');
     if (port !== undefined && !(/^[1-9]\d{0,4}$/.test(port) && Number(port) <= 65_535))
       return textError(400, `port is ${quoted(port)}: must be a number from 1 to 65535`);
-    const { states, combined, snapshot } = served;
-    const stateOf = (cache: CacheState): TableState =>
+    const { views, combined, snapshot } = served;
+    const stateOf = (cache: CacheView): TableState =>
       tableState(cache, combined.get(cache.monitored.name)?.isAvailable ?? false);
     const passes = cacheFilter(query, stateOf);
     if (typeof passes === 'string') return textError(400, passes);
     const refusal = refusalOf(served);
     if (refusal !== null) return unavailable(refusal.reason);
-    const [current, caches] = [snapshot(), states.configured];
+    const [current, caches] = [snapshot(), views.configured];
     const groups = function* () {
       for (const cache of caches) {
         const { server } = cache.monitored;

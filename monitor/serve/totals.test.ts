@@ -10,7 +10,7 @@ import type { Served } from './served.ts';
 import { monitorOf } from './testing/monitor-state.ts';
 import { sharedValues } from './totals.ts';
 
-const shown = (served: Served) => served.states.sorted.map((state) => shownValues(served, state))[0];
+const shown = (served: Served) => served.views.sorted.map((state) => shownValues(served, state))[0];
 const cache = cacheName('edge-1');
 const at = { cache, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 5 } as const;
 
@@ -27,7 +27,7 @@ it("capacity counts the monitored interfaces, except on Go's routes", () => {
   );
   states.record({ ...at, outcome: { kind: 'sample', sample: sample({ interfaces: new Map(counters) }) } });
   const served = {
-    states,
+    views: states.views,
     statistics: { traffic: new CacheTraffic() },
     settings: () => settings({}, { statPolling: false }),
   } as unknown as Served;
@@ -43,7 +43,7 @@ it("the capacity of another monitor's cache comes from its report", () => {
   const { states } = monitorOf([cacheServer(cache)]);
   const traffic = new CacheTraffic();
   const served = {
-    states,
+    views: states.views,
     statistics: { traffic },
     settings: () => settings(),
   } as unknown as Served;
@@ -86,7 +86,11 @@ it('a cache without a monitored interface counts with its fastest one', () => {
   ] as const) {
     const traffic = new CacheTraffic();
     traffic.receive(cache, readReportLine(`["edge-1","tm-2",0,true,0,10000000,{}${added}]`, 0, 0));
-    const served = { states, statistics: { traffic }, settings: () => settings({}, { statPolling }) };
+    const served = {
+      views: states.views,
+      statistics: { traffic },
+      settings: () => settings({}, { statPolling }),
+    };
     assert.equal(sharedValues(served as unknown as Served).capacityKbps(), 10_000_000);
   }
 });

@@ -1,6 +1,6 @@
-import type { CacheState } from '../health/cache-state.ts';
 import { int64 } from '../health/go-numbers.ts';
 import { monitoredCapacityKbps } from '../health/vitals.ts';
+import type { CacheView } from '../peers/cache-view.ts';
 import { currentVitals } from './cache-statuses.ts';
 import type { Served } from './served.ts';
 
@@ -12,44 +12,44 @@ export type SharedValues = ReturnType<typeof sharedValues>;
  * the monitored interfaces, which are also the ones whose traffic is counted. Totals use the fastest one for a
  * cache that has none.
  */
-export function sharedValues({ states, combined, statistics, settings }: Served) {
+export function sharedValues({ views, combined, statistics, settings }: Served) {
   const hasStatPolling = (): boolean => settings().monitor.statPolling;
   const { traffic } = statistics;
-  const fastestKbps = ({ monitored }: CacheState): number => traffic.capacityKbps(monitored.name);
+  const fastestKbps = ({ monitored }: CacheView): number => traffic.capacityKbps(monitored.name);
   return {
-    isAvailable: ({ monitored }: CacheState): boolean => combined.get(monitored.name)?.isAvailable ?? false,
+    isAvailable: ({ monitored }: CacheView): boolean => combined.get(monitored.name)?.isAvailable ?? false,
     bandwidthKbps: (): string =>
-      hasStatPolling() ? traffic.totalKbps.toFixed(6) : bandwidthKbps(states.sorted),
+      hasStatPolling() ? traffic.totalKbps.toFixed(6) : bandwidthKbps(views.sorted),
     capacityKbps: (): number =>
       hasStatPolling()
-        ? traffic.totalMonitoredKbps + sum(states.sorted.filter(isUnmonitored), fastestKbps)
-        : sum(states.sorted, ownCapacityKbps),
+        ? traffic.totalMonitoredKbps + sum(views.sorted.filter(isUnmonitored), fastestKbps)
+        : sum(views.sorted, ownCapacityKbps),
     goCapacityKbps: (): string =>
-      hasStatPolling() ? String(int64(traffic.totalCapacityKbps)) : capacityKbps(states.sorted),
+      hasStatPolling() ? String(int64(traffic.totalCapacityKbps)) : capacityKbps(views.sorted),
   };
 }
 
-const isUnmonitored = ({ monitored }: CacheState): boolean => monitored.monitoredInterfaces.length === 0;
+const isUnmonitored = ({ monitored }: CacheView): boolean => monitored.monitoredInterfaces.length === 0;
 
 /** Returns a cache's part of a total capacity, from the last successful poll, or 0 if it is unknown. */
-export const ownCapacityKbps = (state: CacheState): number =>
+export const ownCapacityKbps = (state: CacheView): number =>
   isUnmonitored(state) ? state.polls.capacityKbps : monitoredCapacityKbps(state.polls.health.vitals);
 
 /** Returns the outgoing traffic that other monitors report for a cache, or null if they report none. */
-export function reportedKbps({ statistics }: Served, { monitored }: CacheState): number | null {
+export function reportedKbps({ statistics }: Served, { monitored }: CacheView): number | null {
   const { isReporting, outBytesPerSecond } = statistics.traffic.of(monitored.name);
   return isReporting ? outBytesPerSecond / 125 : null;
 }
 
 /** `/api/cache-count`. */
-export const cacheCount = (caches: readonly CacheState[]): string => String(caches.length);
+export const cacheCount = (caches: readonly CacheView[]): string => String(caches.length);
 
 /** `/api/cache-available-count`. */
-export const availableCount = (caches: readonly CacheState[]): string =>
+export const availableCount = (caches: readonly CacheView[]): string =>
   String(caches.filter(({ verdict }) => verdict?.isAvailable ?? false).length);
 
 /** `/api/cache-down-count`: REPORTED caches that are not available. */
-export const downCount = (caches: readonly CacheState[]): string =>
+export const downCount = (caches: readonly CacheView[]): string =>
   String(
     caches.filter(
       ({ monitored, verdict }) => monitored.status === 'REPORTED' && !(verdict?.isAvailable ?? false),
@@ -57,12 +57,12 @@ export const downCount = (caches: readonly CacheState[]): string =>
   );
 
 /** `/api/bandwidth-kbps`: outgoing traffic of the caches that respond, with six decimals. */
-export const bandwidthKbps = (caches: readonly CacheState[]): string =>
+export const bandwidthKbps = (caches: readonly CacheView[]): string =>
   sum(caches, (state) => currentVitals(state)?.kbpsOut ?? 0).toFixed(6);
 
 /** `/api/bandwidth-capacity-kbps`. */
-export const capacityKbps = (caches: readonly CacheState[]): string =>
+export const capacityKbps = (caches: readonly CacheView[]): string =>
   String(int64(sum(caches, (state) => state.polls.capacityKbps)));
 
-const sum = (caches: readonly CacheState[], amountOf: (state: CacheState) => number): number =>
+const sum = (caches: readonly CacheView[], amountOf: (state: CacheView) => number): number =>
   caches.reduce((total, state) => total + amountOf(state), 0);

@@ -19,18 +19,14 @@ import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import { parseMonitorSettings } from '../config/monitor-settings.ts';
 import { parseOpsSettings } from '../config/ops-settings.ts';
 import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.ts';
-import { CacheStates, type HealthConfig } from '../health/cache-states.ts';
+import { hasOwnVerdict } from '../health/cache-state.ts';
 import { HEALTHY } from '../health/cause.ts';
-import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { judge } from '../health/verdict.ts';
 import { NO_STATS } from '../parse/payload-stats.ts';
 import type { Sample } from '../parse/sample.ts';
-import { CombinedStates } from '../peers/combined-states.ts';
-import type { Decider } from '../peers/decider.ts';
-import { PeerRule } from '../peers/peer-rule.ts';
-import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
+import { type DeciderKind, TestStates } from './test-states.ts';
 
 const ASTATS_URL = 'http://${hostname}/_astats?application=&inf.name=${interface_name}';
 
@@ -120,38 +116,22 @@ export const snapshotOf = (parts: ConfigParts): Snapshot => ({
   source: 'traffic-ops',
 });
 
-/** Local and combined states, as a monitor without peers has them. */
-export class StatesWithoutPeers extends CacheStates {
-  readonly combined: CombinedStates;
-  readonly rule: PeerRule;
-  decider: Decider;
-
-  constructor() {
-    const ignore = (): void => {};
-    const combined = new CombinedStates({
-      deliveryServices: new DeliveryServiceStates(ignore),
-      onEvent: ignore,
-    });
-    super(ignore, (state, timeMs) => this.decider.localChanged(state, timeMs));
-    this.combined = combined;
-    this.decider = this.rule = new PeerRule(new PeerStates(PEERS, ignore), combined, ignore);
-  }
-
-  override apply(config: HealthConfig, nowMs: number): void {
-    super.apply(config, nowMs);
-    this.decider.apply(this.sorted, config.deliveryServices, 'optimistic', nowMs);
-  }
-}
-
 /** States as a monitor holds them, before the first poll. */
-export function statesOf(parts: ConfigParts, protocol: PollingProtocol = 'both'): StatesWithoutPeers {
-  const states = new StatesWithoutPeers();
+export function statesOf(
+  parts: ConfigParts,
+  protocol: PollingProtocol = 'both',
+  kind: DeciderKind = 'legacy',
+): TestStates {
+  const states = new TestStates(kind);
   states.apply(
     planHealth(snapshotOf(parts), { cachePollingProtocol: protocol, statPolling: false }).health,
     0,
   );
   return states;
 }
+
+/** The same with groups, where `receive` takes the verdicts of other monitors. */
+export const groupStatesOf = (parts: ConfigParts): TestStates => statesOf(parts, 'both', 'groups');
 
 /** A good answer with one interface `bond0`. */
 export const sample = (changes: Partial<Sample> = {}, bytesOut = 0n): Sample => ({
@@ -165,27 +145,27 @@ export const sample = (changes: Partial<Sample> = {}, bytesOut = 0n): Sample => 
 });
 
 /** A good poll over IPv4 that took 5 ms. The cache has sent `bytesOut` more than a terabyte. */
-export function recordGood(states: CacheStates, cache: string, endMs: number, bytesOut = 0n): void {
+export function recordGood(states: TestStates, cache: string, endMs: number, bytesOut = 0n): void {
   const outcome = { kind: 'sample', sample: sample({}, 10n ** 12n + bytesOut) } as const;
   states.record(pollOf(cache, endMs, outcome));
 }
 
-export function recordError(states: CacheStates, cache: string, endMs: number, reason: string): void {
+export function recordError(states: TestStates, cache: string, endMs: number, reason: string): void {
   const outcome = { kind: 'error', reason } as const;
   states.record(pollOf(cache, endMs, outcome));
 }
 
 /** Records that this monitor has lost its path over IPv4, while `group` sees the cache healthy. */
-export function recordPathLost(states: CacheStates, cache: string, endMs: number, group: string): void {
+export function recordPathLost(states: TestStates, cache: string, endMs: number, group: string): void {
   const name = cacheName(cache);
   const failure = { kind: 'error', reason: 'connection refused' } as const;
   const state = states.get(name);
   if (state === undefined) throw new Error(`no cache is called "${cache}"`);
-  states.markPolled(name);
+  if (!hasOwnVerdict(state)) for (const ms of [endMs - 1, endMs]) recordGood(states, cache, ms);
   const second = { upFrom: groupName(group), failing: ['emea'], answer: { by: group, cause: HEALTHY } };
   states.receive(name, {
     verdict: judge(state.monitored, 'ipv4', { ...failure, second }, state.verdict, 'both'),
-    replacesOwn: { family: 'ipv4', upFrom: { ...state.upFrom, ipv4: second.upFrom } },
+    upFrom: { ...state.upFrom, ipv4: second.upFrom },
     ...{ from: group, lastPollMs: endMs, receivedMs: endMs },
   });
 }

@@ -1,16 +1,16 @@
-import assert from 'node:assert/strict';
 import type { AssignedGroup, AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cacheName, groupName, monitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { OlderMonitors } from '../fleet/compat/older-monitors.ts';
 import { ReportExchange } from '../fleet/reports/report-exchange.ts';
-import { type Actors, VerdictLoop } from '../fleet/verdict-loop.ts';
+import type { VerdictLoop } from '../fleet/verdict-loop.ts';
 import type { Effect, Input, Moment } from '../fleet/verdicts/messages.ts';
 import { StateMachine } from '../fleet/verdicts/state-machine.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { planMonitoring } from '../planning/plan.ts';
-import { cacheServer, StatesWithoutPeers, sample, settings, snapshotOf } from './configs.ts';
+import { cacheServer, sample, settings, snapshotOf } from './configs.ts';
+import { NO_ACTORS, TestStates } from './test-states.ts';
 
 const ignore = (): void => {};
 const edge1 = cacheName('edge-1');
@@ -68,40 +68,28 @@ export function verdictsOf(
     assignment: { isConfigured: true, current: { document, source: 'file' }, waitingReason: null },
   });
   if (groups === null) throw new Error('the plan has no groups');
-  const states = new StatesWithoutPeers();
-  states.apply({ ...caches.health, isShared: true }, 0);
-  if (group !== apac) states.setPolledElsewhere(new Set([edge1]));
   const clock = { aheadMs: 0, now: (): number => monotonicNow() + clock.aheadMs };
-  const { combined } = states;
-  const actors = (): Actors => ({
-    polling: { pollSoon: ignore },
-    extraPolls: { send: ignore },
-    groups: { pollEarly: ignore },
-    log: { warning: ignore, info: ignore },
-    redistribute: ignore,
-    notifyPeers: ignore,
-    onFault: assert.ifError,
-  });
   const machine = new RecordedMachine(self);
-  const verdicts = new VerdictLoop({
-    machine,
-    rule: states.rule,
-    isShared: true,
-    states,
-    stalls: { stretch: 1 },
-    findActors: actors,
-    now: clock.now,
-  }) as OpenVerdicts;
-  states.decider = verdicts;
+  const loop = { isShared: true, stalls: { stretch: 1 }, findActors: () => NO_ACTORS, notifyPeers: ignore };
+  const states = new TestStates({ ...loop, machine, now: clock.now });
+  const [verdicts, { combined }] = [states.decider as OpenVerdicts, states];
+  states.apply(caches.health, 0);
+  if (group !== apac) states.setPolledElsewhere(new Set([edge1]));
   const older = new OlderMonitors({ verdicts });
-  const reports = new ReportExchange({ key: self, verdicts, older, states, combined, onStatuses: ignore });
+  const reports = new ReportExchange({
+    key: self,
+    verdicts,
+    older,
+    states: states.tracked,
+    combined,
+    onStatuses: ignore,
+  });
   verdicts.configure(groups.verdicts);
   /** Records a health poll of edge-1, as `PollProcessor` does. The default is a good answer. */
   const poll = (outcome: ParsedPoll['outcome'] = { kind: 'sample', sample: sample() }): void => {
     const times = { endMs: Date.now(), monotonicMs: clock.now(), durationMs: 5 };
     const parsed: ParsedPoll = { cache: edge1, poller: 'health', family: 'ipv4', ...times, outcome };
     states.record(parsed);
-    verdicts.polled(parsed, 'some');
   };
   // A starting monitor needs two answers for a verdict.
   if (group === apac) for (const _answer of [1, 2]) poll();

@@ -16,7 +16,7 @@ it("a handover ends only with a report that cannot be an echo of this monitor's 
   const states = new WatchedStates();
   const ownership = new CacheOwnership({
     self: monitorName('amer-0'),
-    states,
+    states: states.tracked,
     members: new PeerStates(PEERS, () => {}),
     news: {
       known: verdictsOf('emea').verdicts.known,

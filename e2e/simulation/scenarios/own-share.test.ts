@@ -56,7 +56,10 @@ describe('a healthy cachegroup of another group', () => {
   it('takes as many updates with 40 caches as with 4', async (t) => {
     const updatesFor = async (size: number): Promise<number> => {
       const { cdn, first } = await calmCdn(size, {}, 1);
-      const { mock } = t.mock.method(first.monitoring.states, 'receive');
+      const { mock } = t.mock.method(
+        (first.monitoring.distributed ?? assert.fail()).verdicts.views,
+        'noteReceived',
+      );
       await cdn.run(30_000);
       return mock.callCount();
     };

@@ -35,8 +35,8 @@ const WHOLE_REPORT = {
 const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
   new SimulatedCdn({ groups: GROUPS, ...options });
 
-const textOf = ({ monitoring: { states } }: SimulatedMonitor, cache: string): string =>
-  statusText(states.get(cacheName(cache))?.verdict);
+const textOf = ({ monitoring: { decider } }: SimulatedMonitor, cache: string): string =>
+  statusText(decider.views.get(cacheName(cache))?.verdict);
 
 /** Runs the CDN, and returns the monitors of other groups that poll `a1`. Probes do not count. */
 async function watchDeputies(cdn: SimulatedCdn, ms: number): Promise<readonly string[]> {
@@ -364,7 +364,7 @@ it("second opinions do not keep a dead member's answer in force while the other 
     // The average over five polls may need over 9 s to cross the limit. Then only the news may take time.
     const own = cdn.monitors[1]?.monitoring.states.get(cache.name);
     await cdn.run(8000);
-    for (let ms = 0; ms < 2000 && own?.firstHand?.isAvailable; ms += 100) await cdn.run(100);
+    for (let ms = 0; ms < 2000 && own?.own?.isAvailable; ms += 100) await cdn.run(100);
     assertDown(await cdn.run(1000), ['a1-0']);
   }
 });

@@ -47,8 +47,8 @@ export async function checkCaches(plan: Plan, options: CacheCheckOptions, report
     const { cache, poller, family, outcome } = poll;
     if (poller === 'stat') {
       if (outcome.kind === 'sample') thresholds.addStatistics(state.monitored, outcome.sample.stats);
-    } else if (state.verdict?.[`${family}Available`] !== true) {
-      failures.getOrInsertComputed(cache, (): Failures => ({}))[family] = statusWithAdvice(state.verdict);
+    } else if (state.own?.[`${family}Available`] !== true) {
+      failures.getOrInsertComputed(cache, (): Failures => ({}))[family] = statusWithAdvice(state.own);
     }
   };
   const states = await pollUntilJudged({ plan: plan.caches, targets, ...options, onPoll });
@@ -79,7 +79,7 @@ function reportVerdicts(
   const down: CacheFinding[] = [];
   const warnings = new Map<string, CacheFinding[]>();
   for (const state of states) {
-    const { monitored, verdict, polls } = state;
+    const { monitored, own: verdict, polls } = state;
     const cache = monitored.name;
     const failed = failures.get(cache) ?? {};
     if (verdict?.isAvailable !== true) {
@@ -112,7 +112,7 @@ function reportVerdicts(
 /** An imprecise rate is the lowest one that fits the counters. It is good enough if twice as much would pass. */
 function mayBeOverloaded(state: CacheState): boolean {
   const { vitals } = state.polls.health;
-  if (vitals === null || state.verdict?.isAvailable !== true || !lacksRate(state)) return false;
+  if (vitals === null || state.own?.isAvailable !== true || !lacksRate(state)) return false;
   const interfaces = vitals.interfaces.map((one) => ({ ...one, kbpsOut: 2 * one.kbpsOut }));
   const doubled = { ...vitals, interfaces, kbpsOut: 2 * vitals.kbpsOut };
   const rest = { notAvailable: false, rawViolation: null, queryTimeMs: 0 };

@@ -43,11 +43,10 @@ export const trialIntervalMs = (poller: PollerName, configuredMs: number, caches
 export async function pollUntilJudged(options: TrialOptions): Promise<CacheStates> {
   const { plan, targets, userAgent, secureContext, onPoll } = options;
   const { health, settings, parameters } = plan;
-  const ignore = (): void => {};
-  const states = new CacheStates(ignore, ignore);
+  const states = new CacheStates();
   // `health.fall` and `health.rise` would hide the result of the latest poll.
   const monitoredCaches = health.monitoredCaches.map(({ protection: _, ...cache }) => cache);
-  states.apply({ ...health, monitoredCaches }, Date.now());
+  states.apply({ ...health, monitoredCaches });
   const shapes = new ShapeMemory();
   const gzip = new GzipGuard();
   const stepChecks = new StepChecks();

@@ -26,7 +26,7 @@ const cache = (cachegroup: string, phase: Phase): CacheState =>
 describe('the progress of a monitor', () => {
   test('names the cachegroups with an unpolled cache, and reaches the revision when there is none', () => {
     const progress = new PollProgress();
-    const states = [cache('cg-a', 'local'), cache('cg-b', 'local'), cache('cg-b', 'taking-over')];
+    const states = [cache('cg-a', 'local'), cache('cg-b', 'local'), cache('cg-b', 'starting')];
     assert.deepEqual(progress.update(document(3, 'cg-a', 'cg-b'), states), {
       polledRevision: 0,
       unpolled: ['cg-b'],
@@ -39,7 +39,7 @@ describe('the progress of a monitor', () => {
   });
 
   test('does not count the share of another member, nor caches that are polled for a silent group', () => {
-    const states = [cache('cg-a', 'remote'), cache('cg-far', 'taking-over')];
+    const states = [cache('cg-a', 'remote'), cache('cg-far', 'starting')];
     assert.deepEqual(new PollProgress().update(document(3, 'cg-a'), states), {
       polledRevision: 3,
       unpolled: [],
@@ -49,7 +49,7 @@ describe('the progress of a monitor', () => {
   test('stays at the revision that it has reached while it works on the next', () => {
     const progress = new PollProgress();
     progress.update(document(3, 'cg-a'), []);
-    assert.equal(progress.update(document(4, 'cg-a'), [cache('cg-a', 'taking-over')]).polledRevision, 3);
+    assert.equal(progress.update(document(4, 'cg-a'), [cache('cg-a', 'starting')]).polledRevision, 3);
     assert.equal(progress.update(document(4, 'cg-a'), [cache('cg-a', 'local')]).polledRevision, 4);
   });
 

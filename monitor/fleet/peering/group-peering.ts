@@ -163,6 +163,10 @@ export class GroupPeering {
     return this.#poller.newsDelayMs;
   }
 
+  get hasAsked(): boolean {
+    return this.#unpolled.size === 0;
+  }
+
   /** Names the groups that have not been polled yet. One of them may be the only one that reaches a cache. */
   waitingReason(): string | null {
     const names = this.#unpolled.size === 0 ? null : [...this.#unpolled].join(', ');

@@ -2,9 +2,9 @@
 
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
-import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import { DOWN, type Verdict } from '../../health/verdict.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from '../../peers/peer-answer.ts';
 import type { KnownToOthers } from '../verdicts/knowledge.ts';
 import type { Layout } from '../verdicts/layout.ts';
@@ -18,11 +18,11 @@ type Own = NonNullable<Report['own']>;
 /** Writes this monitor's verdicts. A member gets them again only when one has changed. */
 export class OwnVerdicts {
   readonly #known: Pick<KnownToOthers, 'caches' | 'wallMs'>;
-  readonly #served: () => readonly CacheState[] | null;
+  readonly #served: () => readonly CacheView[] | null;
   readonly #polls: Pick<CacheStates, 'lastPollMs'>;
   #revision = 0;
   #layout = '';
-  #states: readonly CacheState[] = [];
+  #states: readonly CacheView[] = [];
   #verdicts: readonly (Verdict | null)[] = [];
 
   /**
@@ -31,7 +31,7 @@ export class OwnVerdicts {
    */
   constructor(
     known: Pick<KnownToOthers, 'caches' | 'wallMs'>,
-    served: () => readonly CacheState[] | null,
+    served: () => readonly CacheView[] | null,
     polls: Pick<CacheStates, 'lastPollMs'>,
   ) {
     this.#polls = polls;
@@ -44,7 +44,7 @@ export class OwnVerdicts {
     const { caches, wallMs } = this.#known;
     const states = ownRevision !== undefined && layout === caches.layout.hash ? this.#served() : null;
     if (states === null) return null;
-    const isSame = (state: CacheState, at: number): boolean =>
+    const isSame = (state: CacheView, at: number): boolean =>
       state === this.#states[at] && state.verdict === this.#verdicts[at];
     const hasChanged =
       states !== this.#states && (states.length !== this.#states.length || !states.every(isSame));

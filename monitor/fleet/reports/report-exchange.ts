@@ -1,6 +1,6 @@
 import { type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
-import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { clockShiftMs } from '../../peers/clock-shift.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
@@ -29,7 +29,7 @@ export interface ReportExchangeOptions {
   readonly combined: Pick<CombinedStates, 'stays' | 'reviewMinimums'>;
   readonly snapshots?: OtherSnapshots;
   /** As in `OwnVerdicts`. */
-  readonly ownCaches?: () => readonly CacheState[] | null;
+  readonly ownCaches?: () => readonly CacheView[] | null;
   /** Returns the groups that do not respond to this monitor, or null until it has asked them. */
   readonly unreachedGroups?: () => readonly GroupName[] | null;
   /** Returns the members of this monitor's group that lack the default protections. */

@@ -2,7 +2,7 @@ import type { CacheName } from '../../../common/ids.ts';
 import type { Servers } from '../../../common/snapshot/cache-identity.ts';
 import type { CacheServer, Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { CacheStates } from '../../health/cache-states.ts';
+import type { Decider } from '../../peers/decider.ts';
 import type { Pace } from '../verdicts/pace.ts';
 import type { CacheChanges } from './followed-caches.ts';
 
@@ -13,7 +13,7 @@ export const FORMER_NAMES_MS = 180_000;
 const NEW_NAMES_MS = 5000;
 
 export interface MovesOptions {
-  readonly states: Pick<CacheStates, 'get' | 'dropUnproven'>;
+  readonly decider: Pick<Decider, 'views' | 'dropUnproven'>;
   readonly pollSoon: (cache: CacheName, family: Family) => void;
   /** Returns true if other monitors should get more time to follow. */
   readonly awaitsOthers: (waitedMs: number) => boolean;
@@ -44,7 +44,7 @@ export class Moves {
   }
 
   get hasUnproven(): boolean {
-    return [...this.#moving.keys()].some((name) => this.#options.states.get(name)?.unproven.length);
+    return [...this.#moving.keys()].some((name) => this.#options.decider.views.get(name)?.unproven.length);
   }
 
   /** The current name of each cache that was renamed lately, keyed by its former names. A change makes a new map. */
@@ -81,11 +81,11 @@ export class Moves {
   }
 
   tick(nowMs: number, wallMs: number): void {
-    const { states, pollSoon, awaitsOthers, pace, onEnd } = this.#options;
+    const { decider, pollSoon, awaitsOthers, pace, onEnd } = this.#options;
     if (this.#newNames.size > 0 && nowMs - this.#renamedMs > FORMER_NAMES_MS) this.#newNames = new Map();
     if (this.#wait === null) return;
     for (const [name, move] of this.#moving) {
-      const [family] = states.get(name)?.unproven ?? [];
+      const [family] = decider.views.get(name)?.unproven ?? [];
       if (family === undefined || family === move.polledOver) continue;
       move.polledOver = family;
       pollSoon(name, family);
@@ -93,7 +93,7 @@ export class Moves {
     if (nowMs - this.#renamedMs < NEW_NAMES_MS) return;
     const waitedMs = nowMs - this.#wait.sinceMs;
     if (waitedMs < pace().longer(this.#wait.limitMs) && (this.hasUnproven || awaitsOthers(waitedMs))) return;
-    for (const name of this.#moving.keys()) states.dropUnproven(name, wallMs);
+    for (const name of this.#moving.keys()) decider.dropUnproven(name, wallMs);
     this.#moving.clear();
     this.#wait = null;
     this.published = this.#latest;

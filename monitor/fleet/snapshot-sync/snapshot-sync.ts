@@ -35,7 +35,7 @@ const FOLLOW_MS = 5000;
 
 const MAX_REMEMBERED_NEWS = 1000;
 
-export interface SnapshotSyncOptions extends Pick<MovesOptions, 'states' | 'pollSoon' | 'pace'> {
+export interface SnapshotSyncOptions extends Pick<MovesOptions, 'decider' | 'pollSoon' | 'pace'> {
   /** As `monitor` in `SnapshotState`. */
   readonly self: string;
   readonly isDistributed: boolean;
@@ -101,7 +101,7 @@ export class SnapshotSync implements OtherSnapshots {
     this.trial = new SharedTrial({
       ...options,
       clock,
-      isPolledHere: (cache) => isPolledLocally(options.states.get(cache) ?? { phase: 'unreported' }),
+      isPolledHere: (cache) => isPolledLocally(options.decider.views.get(cache) ?? { phase: 'remote' }),
       contacts: () => (options.awaitsAssignment() ? null : this.#contacts.current),
       onWait: () => this.#hurry(),
       onOvertaken: (id) => this.#fetchOnce(`overtaken by ${id}`),
@@ -196,7 +196,7 @@ export class SnapshotSync implements OtherSnapshots {
 
   /** Returns who tries new addresses of a cache, or null before it is in a plan. Go monitors share no addresses. */
   testerOf(cache: CacheName): Tester | null {
-    const [state, contacts] = [this.#options.states.get(cache), this.#contacts.current];
+    const [state, contacts] = [this.#options.decider.views.get(cache), this.#contacts.current];
     if (state === undefined) return null;
     if (state.phase === 'online' || state.phase === 'unpollable' || state.monitored.status === 'OFFLINE')
       return 'unconfirmed';
@@ -215,7 +215,7 @@ export class SnapshotSync implements OtherSnapshots {
       const name = moves.newNames.get(theirName) ?? theirName;
       // In legacy mode, the verdict that a moving cache keeps may be that of a peer.
       const isBridged = !this.#options.isDistributed && moves.movingFrom(name) !== undefined;
-      const server = elsewhere && this.#options.states.get(name)?.monitored.server;
+      const server = elsewhere && this.#options.decider.views.get(name)?.monitored.server;
       const isElsewhere = server?.followsDns && elsewhere?.has(bareName(server.fqdn));
       return (hasMoved?.(name) || isElsewhere) && !isBridged ? null : name;
     };

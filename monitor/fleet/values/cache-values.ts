@@ -1,6 +1,7 @@
-import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import { hasOwnVerdict } from '../../health/cache-state.ts';
 import { wholeMs } from '../../health/parsed-poll.ts';
 import { monitoredCapacityKbps } from '../../health/vitals.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { interfaceLimitOf } from './traffic-limit.ts';
 
 /** The measurements of a cache. The first three are null while polls fail. The others are 0 if they are unknown. */
@@ -39,7 +40,7 @@ export const isAnswered = ({ kbps }: CacheValues): boolean => kbps !== null;
 export function ownValues({
   polls,
   monitored,
-}: Pick<CacheState, 'polls'> & Partial<Pick<CacheState, 'monitored'>>): CacheValues {
+}: Pick<CacheView, 'polls'> & Partial<Pick<CacheView, 'monitored'>>): CacheValues {
   const { isAnswering, vitals, goodDurationMs, serviceMs } = polls.health;
   const current = isAnswering ? vitals : null;
   const interfaceLimitKbps = current && monitored && interfaceLimitOf(monitored, current);
@@ -60,7 +61,7 @@ export function ownValues({
  * Returns true if this monitor's own polls take precedence over another monitor's values. They do not while it
  * has too few for a rate, or while they fail although the cache is up.
  */
-export const prefersOwnValues = (state: CacheState, other: CacheValues): boolean =>
+export const prefersOwnValues = (state: CacheView, other: CacheValues): boolean =>
   !isAnswered(other) ||
   (hasOwnVerdict(state) && (state.polls.health.isAnswering || state.verdict?.isAvailable !== true));
 

@@ -1,5 +1,6 @@
 /** Chooses between this monitor's values of a cache and those of others. `exchange` is null in legacy mode. */
-import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import type { Traffic } from '../../peers/room.ts';
 import { type CacheValues, NO_VALUES, ownValues, prefersOwnValues, withCapacityOf } from './cache-values.ts';
 import { limitKbpsOf } from './traffic-limit.ts';
@@ -8,7 +9,7 @@ import type { ValuesExchange } from './values-exchange.ts';
 type Exchange = Pick<ValuesExchange, 'of'> | null;
 
 /** Returns the values of a cache's scheduled polls, whichever monitor sends them. */
-export function polledValues(exchange: Exchange, state: CacheState): CacheValues {
+export function polledValues(exchange: Exchange, state: CacheView): CacheValues {
   // An ONLINE cache is no longer polled, but its last values would take a while to expire.
   const received = (state.phase === 'online' ? null : exchange?.of(state.monitored.name)) ?? NO_VALUES;
   if (!isPolledLocally(state)) return received;
@@ -17,7 +18,7 @@ export function polledValues(exchange: Exchange, state: CacheState): CacheValues
 }
 
 /** Returns the traffic of a cache for the minimum. Second opinions measure none. */
-export function trafficOf(exchange: Exchange, state: CacheState): Traffic {
+export function trafficOf(exchange: Exchange, state: CacheView): Traffic {
   const values = polledValues(exchange, state);
   const { kbps, capacityKbps } = values;
   const fullKbps = Math.min(capacityKbps || Infinity, limitKbpsOf(state.monitored, values) ?? Infinity);

@@ -8,6 +8,7 @@ import { hasOwnVerdict } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { PollResults } from '../../health/local-polls.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
+import type { Decider } from '../../peers/decider.ts';
 import type { Link, Links } from '../links/links.ts';
 import { MissingRouteError } from '../links/monitor-client.ts';
 import type { Pace } from '../verdicts/pace.ts';
@@ -30,6 +31,7 @@ export interface ValuesExchangeOptions {
   readonly links: Links;
   readonly isDeveloperMonitor: boolean;
   readonly states: Pick<CacheStates, 'sorted' | 'polledLocally' | 'get'>;
+  readonly views: Pick<Decider['views'], 'get'>;
   /** Returns the caches for which `opinionsOf` may have a result. */
   readonly cachesWithOpinions: () => Iterable<CacheName>;
   /** Returns the current results of this monitor's second opinions of a cache, if they are answered. */
@@ -242,7 +244,7 @@ export class ValuesExchange {
       : [];
     const received = [this.#received, this.#fromDeputies].flatMap((store) => store.cachesFrom(isWanted));
     for (const cache of [...new Set([...own, ...received])].sort()) {
-      const state = states.get(cache);
+      const state = this.#options.views.get(cache);
       if (state === undefined) continue;
       const found = this.#received.current(cache, oldestMs);
       const other = found !== null && isWanted(found.origin) ? found : null;

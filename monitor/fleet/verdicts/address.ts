@@ -2,6 +2,7 @@ import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.t
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { levelOver } from '../../health/overload.ts';
+import type { Verdict } from '../../health/verdict.ts';
 import { NO_STATE, NONE, noEvidence, noNews } from './address-records.ts';
 import { cannotMeasure, differs, isAnswer, isNewer, isRoutine, type Observation } from './observation.ts';
 import { isFailingOn, pathKey } from './paths.ts';
@@ -15,8 +16,13 @@ export interface CachePolling {
   readonly families: readonly Family[];
 }
 
-/** A copy of what `CacheStates` holds of a cache. */
-export type LocalState = Pick<CacheState, 'monitored' | 'phase' | 'verdict' | 'decided' | 'hold'>;
+/** A copy of what this monitor holds of a cache outside the state machine. */
+export interface LocalState extends Pick<CacheState, 'monitored' | 'phase' | 'own' | 'hold'> {
+  /** The last verdict of the state machine, or null if there is none since the cache is in service. */
+  readonly decided: Verdict | null;
+  /** True once routers get any verdict. */
+  readonly isKnown: boolean;
+}
 
 /** A cache that some monitor has to poll. */
 export interface ObservedCache extends CachePolling {

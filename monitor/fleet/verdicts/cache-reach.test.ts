@@ -11,7 +11,7 @@ const families = ['ipv4', 'ipv6'] as const;
 
 function reachOf(fleet: ScriptedFleet, name = 'a-0'): CacheReach {
   const { verdicts, states } = fleet.monitor(name);
-  return cacheReach(verdicts.known, states);
+  return cacheReach(verdicts.known, states.tracked);
 }
 
 /** Returns what `a-0` tells the operator, if these requests have been refused since its start. */

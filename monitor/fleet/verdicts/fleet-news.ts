@@ -59,24 +59,13 @@ export class FleetNews {
 
   /** Stores this monitor's observations, and reviews their caches. */
   mergeOwn(observations: readonly OwnObservation[]): void {
-    const { self, resting, effects, nowMs, wallMs: receivedMs } = this.#known;
+    const { self, resting, effects, nowMs } = this.#known;
     const due = new Set<ObservedCache>();
     let isNews = false;
     for (const poll of observations) {
       const { address, observation } = poll;
-      const { name, state } = address.cache;
       resting.addOwnPoll(poll);
-      if (state.decided !== null && resting.repeat(poll)) {
-        // The verdict still gets the time of the poll.
-        const verdict = {
-          verdict: state.decided,
-          lastPollMs: observation.lastPollMs,
-          from: self.name,
-          receivedMs,
-        };
-        effects.push({ kind: 'publish', verdicts: new Map([[name, verdict]]) });
-        continue;
-      }
+      if (address.cache.state.decided !== null && resting.repeat(poll)) continue;
       resting.wake(address.cache);
       due.add(address.cache);
       isNews = address.add(observation, self.group, nowMs) || isNews;

@@ -3,10 +3,10 @@
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { OpinionRequest } from '../../api/observations-route.ts';
-import type { ReceivedVerdict, SharedTimes } from '../../health/cache-inputs.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { Response } from '../../health/response.ts';
-import type { PollEvaluation } from '../../health/verdict.ts';
+import type { PollEvaluation, Verdict } from '../../health/verdict.ts';
+import type { LostPaths } from '../../peers/cache-view.ts';
 import type { LocalState } from './address.ts';
 import type { PlainObservation } from './observation.ts';
 import type { CachesPlan } from './observed-caches.ts';
@@ -26,7 +26,7 @@ export interface Moment {
 export type Input = Readonly<
   /** There is a new plan, which `CacheStates` has applied already. */
   | ({ kind: 'config'; config: VerdictsConfig; isStarting: boolean } & CachesPlan)
-  /** These states have changed in `CacheStates`. `isStarting` is true until each own cache has had enough polls. */
+  /** These states have changed. `isStarting` is true until each own cache has had enough polls. */
   | { kind: 'local'; states: readonly LocalState[]; isStarting: boolean }
   /** `TICK_MS` has passed. The news of other groups takes `newsDelayMs` longer than usual. */
   | { kind: 'tick'; newsDelayMs: number }
@@ -67,7 +67,7 @@ export type Input = Readonly<
 >;
 
 export type Effect = Readonly<
-  /** Gives these verdicts to `CacheStates`, so that minimums see them together. */
+  /** These verdicts are decided. The minimums must see them together. */
   | { kind: 'publish'; verdicts: ReadonlyMap<CacheName, ReceivedVerdict> }
   /** Sets the times of all verdicts that were published with this `SharedTimes`. */
   | { kind: 'renew'; times: SharedTimes; receivedMs: number; lastPollMs: number | null }
@@ -85,6 +85,31 @@ export type Effect = Readonly<
   /** Tells the person on call about a change that no verdict shows. */
   | { kind: 'log'; level: 'warning' | 'info'; text: string }
 >;
+
+/** The verdict from the polls of all monitors. Times are in ms since the epoch. */
+export interface ReceivedVerdict {
+  readonly verdict: Verdict;
+  readonly lastPollMs: number | null;
+  /** The name of the monitor or group, or null if the cache's status alone decides. */
+  readonly from: string | null;
+  readonly receivedMs: number;
+  /** The family of the latest poll behind it. */
+  readonly family?: Family;
+  readonly upFrom?: LostPaths | undefined;
+  readonly errorShare?: number | undefined;
+  /** The families over which no monitor has a result yet. */
+  readonly awaited?: readonly Family[] | undefined;
+  /** Set if several caches get this verdict. Its times then apply to all that have ever got the same object. */
+  readonly sharedTimes?: SharedTimes;
+}
+
+/** Only `VerdictLoop` writes it. */
+export interface SharedTimes {
+  readonly kind: 'received';
+  from: string | null;
+  receivedMs: number;
+  lastPollMs: number | null;
+}
 
 /** An observation that applies to each of these caches. */
 export interface Observed<Cache = CacheName> {

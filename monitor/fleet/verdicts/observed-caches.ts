@@ -11,7 +11,7 @@ import {
 } from './address.ts';
 import { FAMILIES, hasPoller } from './families.ts';
 import { Layout } from './layout.ts';
-import { cannotMeasure, isAnswer, type Observation } from './observation.ts';
+import { cannotMeasure, isAnswer, isSlow, type Observation } from './observation.ts';
 import { NEVER } from './timing.ts';
 
 export interface CachesPlan {
@@ -160,6 +160,28 @@ export class ObservedCaches {
     return this.#addressesOf(name).some(
       ({ own, decision: { by } }) => own !== null && by?.isVerdict && cannotMeasure(own, by),
     );
+  }
+
+  /** Returns true if the own polls of a cache fail, are slow or measure too little, so that the decision says more. */
+  lacksOwnResult(name: CacheName): boolean {
+    const addresses = this.#addressesOf(name);
+    // Monitors that send verdicts read the own one, so theirs must never become a part of it.
+    if (addresses.some(({ decision: { by } }) => by?.isVerdict && isAnswer(by))) return false;
+    return addresses.some(
+      ({ own, lostPaths, decision }) =>
+        (lostPaths.length > 0 && decision.row !== 'owner') ||
+        (own !== null && (!isAnswer(own) || isSlow(own) || cannotMeasure(own, decision.by))),
+    );
+  }
+
+  /** Returns true if the members of a group get answers from a cache, and disagree on its availability. */
+  isDisputed(name: CacheName, group: GroupName): boolean {
+    return this.#addressesOf(name).some(({ observations }) => {
+      const answers = observations.filter(
+        (one) => one.isScheduled && isAnswer(one) && one.observer.group === group,
+      );
+      return answers.some(({ result }) => result !== answers[0]?.result);
+    });
   }
 
   /** Returns true if the latest poll of any monitor was answered. */

@@ -290,8 +290,7 @@ it('a refusal that a stall has dated back is not confirmed by an answer from bef
   for (const monotonicMs of [endMs, nowMs]) {
     const { outcome, response } = REPLIES.refusing;
     const poll = { cache, family: 'ipv4', poller: 'health', outcome, durationMs: 0 } as const;
-    monitor.states.record({ ...poll, endMs: monotonicMs, monotonicMs });
-    monitor.verdicts.polled({ ...poll, endMs: monotonicMs, monotonicMs }, response);
+    monitor.states.record({ ...poll, endMs: monotonicMs, monotonicMs }, response);
   }
   assert.deepEqual([monitor.down, monitor.verdicts.isUnsure], [[], true]);
 });

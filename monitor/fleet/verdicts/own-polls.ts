@@ -121,7 +121,7 @@ export class OwnPolls {
   recordUnpollable(): void {
     const { caches, config, nowMs } = this.#known;
     for (const { state, addresses } of caches.unpollable) {
-      const { phase, verdict } = state;
+      const { phase, own: verdict } = state;
       const [address] = addresses;
       if (phase !== 'unpollable' || verdict === null || address === undefined) continue;
       if (nowMs - (address.own?.atMs ?? NEVER) < config.intervalMs) continue;

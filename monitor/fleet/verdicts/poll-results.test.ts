@@ -30,8 +30,8 @@ describe("the owner's report", () => {
     const { states, verdicts } = new ScriptedFleet(options).monitor('a-0');
     const results = steps.map(([poller, reply], index) => {
       const poll = pollOf(REPLIES[reply], index * INTERVAL_MS, poller);
-      states.record(poll);
-      const state = states.get(cache) ?? assert.fail();
+      states.tracked.record(poll);
+      const state = states.tracked.get(cache) ?? assert.fail();
       return scheduledPoll(state, poll, REPLIES[reply].response, null, {
         ...verdicts.known.config,
         ...rules,

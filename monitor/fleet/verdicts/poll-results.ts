@@ -132,12 +132,12 @@ function failure(
 
 /** Returns the verdict that a cache would have with the status REPORTED. A reader may have a newer status. */
 function verdictInService(
-  { monitored, firstHand, polls }: CacheState,
+  { monitored, own, polls }: CacheState,
   { family, outcome }: ParsedPoll,
   previous: Verdict | null,
   protocol: PollingProtocol,
 ): Verdict | null {
-  if (monitored.status === 'REPORTED') return firstHand;
+  if (monitored.status === 'REPORTED') return own;
   const notAvailable = outcome.kind === 'sample' && outcome.sample.notAvailable;
   const evaluation = { ...lastEvaluation(polls), notAvailable, rawViolation: polls.rawViolation };
   return judge({ ...monitored, status: 'REPORTED' }, family, evaluation, previous, protocol);

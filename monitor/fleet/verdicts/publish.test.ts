@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import { type CacheState, isKnown } from '../../health/cache-state.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
 import { statusText } from '../../health/status-text.ts';
 import { DOWN, type Verdict } from '../../health/verdict.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { networkInterface } from '../../testing/configs.ts';
 import type { Observed } from './messages.ts';
 import type { PlainObservation } from './observation.ts';
@@ -33,7 +33,7 @@ function verdictOf(result: PlainObservation['result'], over: readonly Family[] =
   };
 }
 
-const stateOf = (fleet: ScriptedFleet, monitor: string): CacheState =>
+const stateOf = (fleet: ScriptedFleet, monitor: string): CacheView =>
   fleet.monitor(monitor).states.get(CACHE) ?? assert.fail();
 
 /** Returns monitors that have just started, and neither poll nor ask by themselves. */
@@ -51,7 +51,7 @@ type Row = readonly [
 ];
 
 /** Gives a monitor one report with these polls of the cache. Returns the cache's state. */
-function report(fleet: ScriptedFleet, to: string, ...rows: readonly Row[]): CacheState {
+function report(fleet: ScriptedFleet, to: string, ...rows: readonly Row[]): CacheView {
   const { nowMs } = fleet;
   const observations = rows.map(
     ([name, family, result, { isLastState = false, ...changes } = {}]): Observed => {
@@ -135,7 +135,7 @@ describe("the first verdict on another group's cache", () => {
 
   it('needs no poll if it is drained, so that the readiness gate does not wait', () => {
     const fleet = idleFleet({ servers: { 'a1-1': { status: 'ADMIN_DOWN' } } }).pass(1000);
-    const known = fleet.monitor('b-0').states.sorted.filter(isKnown);
+    const known = fleet.monitor('b-0').states.sorted.filter(({ isKnown }) => isKnown);
     assert.deepEqual(
       known.map(({ monitored }) => monitored.name),
       ['a1-1'],
@@ -144,7 +144,7 @@ describe("the first verdict on another group's cache", () => {
 
   it('may be a last state', () =>
     assert.equal(
-      isKnown(report(idleFleet(), 'b-0', ['c-0', 'ipv4', 'healthy', { ...LAST_STATE, pollsBoth: false }])),
+      report(idleFleet(), 'b-0', ['c-0', 'ipv4', 'healthy', { ...LAST_STATE, pollsBoth: false }]).isKnown,
       true,
     ));
 });
@@ -155,14 +155,14 @@ describe('a starting owner', () => {
   const lastStates = families.map((family): Row => ['b-0', family, 'healthy', LAST_STATE]);
 
   it("serves another member's poll before its own", () =>
-    assert.equal(isKnown(report(start(), 'a-0', ['a-1', 'ipv4', 'healthy', one])), true));
+    assert.equal(report(start(), 'a-0', ['a-1', 'ipv4', 'healthy', one]).isKnown, true));
 
   it('takes no cache down for a deputy that has never reached it, before its own first poll', () =>
-    assert.equal(isKnown(report(start(), 'a-0', ['b-0', 'ipv4', 'failed', { ...one, ...OPINION }])), false));
+    assert.equal(report(start(), 'a-0', ['b-0', 'ipv4', 'failed', { ...one, ...OPINION }]).isKnown, false));
 
   it('serves a last state only once its own poll has failed', () => {
     const fleet = idleFleet({ groups: TWO_MEMBERS, families, ...NO_OPINIONS });
-    assert.equal(isKnown(report(fleet, 'a-0', ...lastStates)), false);
+    assert.equal(report(fleet, 'a-0', ...lastStates).isKnown, false);
     fleet.replyTo = () => 'silent';
     fleet.monitor('a-0').poll(CACHE);
     assert.match(fleet.pass(INTERVAL_MS).monitor('a-0').statusOf(CACHE), /^REPORTED - available/);
@@ -174,11 +174,11 @@ describe('a starting owner', () => {
     report(fleet, 'a-0', ...lastStates);
     fleet.replyTo = () => 'silent';
     for (const family of ['ipv4', 'ipv6', 'ipv4'] as const) {
-      assert.equal(isKnown(stateOf(fleet, 'a-0')), false);
+      assert.equal(stateOf(fleet, 'a-0').isKnown, false);
       fleet.monitor('a-0').poll(CACHE, family);
       fleet.pass(INTERVAL_MS);
     }
-    assert.equal(isKnown(stateOf(fleet, 'a-0')), true);
+    assert.equal(stateOf(fleet, 'a-0').isKnown, true);
   });
 });
 
@@ -194,7 +194,7 @@ describe('the web UI', () => {
     const fleet = idleFleet({ groups: TWO_MEMBERS });
     const row: Row = ['a-1', 'ipv4', 'healthy', { pollsBoth: false, atMs: fleet.nowMs - 1000 }];
     const received = { kind: 'received', receivedMs: fleet.nowMs };
-    assert.deepEqual({ ...report(fleet, 'a-0', row).source }, { ...received, from: 'a-1' });
+    assert.partialDeepStrictEqual({ ...report(fleet, 'a-0', row).source }, { ...received, from: 'a-1' });
     assert.partialDeepStrictEqual(report(fleet, 'b-0', row).source, { ...received, from: 'a' });
   });
 
@@ -307,7 +307,7 @@ describe('the local verdict, which older monitors and the event log get,', () =>
       fleet.pass(INTERVAL_MS);
     }
     assert.deepEqual(
-      [stateOf(fleet, 'a-0').firstHand?.isAvailable, localText(fleet)],
+      [stateOf(fleet, 'a-0').state.own?.isAvailable, localText(fleet)],
       [true, TEXTS.unhealthy],
     );
   });

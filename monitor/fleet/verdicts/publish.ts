@@ -1,15 +1,15 @@
-/** Decides whether and how `CacheStates` gets the verdict on a cache. */
+/** Decides whether the verdict on a cache is published yet. */
 
 import type { GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
-import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import { hasOwnVerdict } from '../../health/cache-state.ts';
 import { hasSameFamilies } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import type { Address, ObservedCache } from './address.ts';
 import { isUnpolled } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
-import { cannotMeasure, isAnswer, isSlow } from './observation.ts';
+import type { ReceivedVerdict } from './messages.ts';
+import { isAnswer } from './observation.ts';
 import { type AddressVerdict, cacheVerdict, unreachedVerdict } from './published-verdict.ts';
 import type { Decision } from './rule.ts';
 
@@ -23,7 +23,7 @@ export function verdictToPublish(
   const { latest, verdict } = cacheVerdict(parts);
   if (latest === null) {
     // The readiness gate must not wait for a cache that is out of service anyway.
-    if (state.phase !== 'unreported' || state.monitored.status === 'REPORTED') return null;
+    if (state.isKnown || state.phase !== 'remote' || state.monitored.status === 'REPORTED') return null;
     return { verdict: unreachedVerdict(state.monitored), lastPollMs: null, from: null, receivedMs: wallMs };
   }
   if (isTooEarly(cache, parts, verdict)) return null;
@@ -38,9 +38,8 @@ export function verdictToPublish(
     awaited: cache.addresses.some(isAwaited)
       ? cache.addresses.filter(isAwaited).map(({ family }) => family)
       : undefined,
-    replacesOwn: replacesOwn(cache, parts)
-      ? { family: latest.address.family, upFrom: upFromOf(parts) }
-      : undefined,
+    family: latest.address.family,
+    upFrom: parts.some(({ upFrom }) => upFrom !== null) ? upFromOf(parts) : undefined,
   };
 }
 
@@ -50,11 +49,12 @@ const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
   addresses.some(({ own }) => own?.result === 'failed');
 
 function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verdict: Verdict): boolean {
-  const { phase, decided, monitored } = cache.state;
+  const { phase, isKnown, decided, monitored } = cache.state;
   const has = (row: Decision['row']): boolean => parts.some(({ address }) => address.decision.row === row);
   if (decided !== null) return has('waiting') && hasSameFamilies(decided, verdict);
   // A starting monitor prefers its own first polls to an old state.
-  if (phase === 'starting' && !hasOwnFailure(cache) && (has('unknown') || has('no-state'))) return true;
+  if (phase === 'starting' && !isKnown && !hasOwnFailure(cache) && (has('unknown') || has('no-state')))
+    return true;
   // The cache may be up over the other IP family, which has no result yet.
   return (
     monitored.status === 'REPORTED' &&
@@ -68,16 +68,7 @@ function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verd
 const isPending = ({ decision, observations }: Address): boolean =>
   decision.by === null && (decision.row === 'waiting' || observations.length === 0);
 
-/** Monitors that send verdicts read the local one, so theirs must never become a part of it. */
-const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): boolean =>
-  !parts.some(({ by }) => by.isVerdict && isAnswer(by)) &&
-  (hasOwnFailure(cache) ||
-    parts.some(
-      ({ address: { own }, by, upFrom }) =>
-        upFrom !== null || (own !== null && (isSlow(own) || cannotMeasure(own, by))),
-    ));
-
-function upFromOf(parts: readonly AddressVerdict[]): CacheState['upFrom'] {
+function upFromOf(parts: readonly AddressVerdict[]): ReceivedVerdict['upFrom'] {
   const over = (family: Family): GroupName | null =>
     parts.find(({ address }) => address.family === family && address.own?.result === 'failed')?.upFrom ??
     null;

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { CacheState } from '../../health/cache-state.ts';
 import type { Findings } from '../../health/cause.ts';
 import { described, isEjection } from '../../health/findings.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
@@ -11,6 +10,7 @@ import { NO_PROTECTION } from '../../health/protection.ts';
 import { statusText, UNMEASURED } from '../../health/status-text.ts';
 import { monitoredCache } from '../../health/testing/builders.ts';
 import { DOWN } from '../../health/verdict.ts';
+import type { LocalState } from './address.ts';
 import { type Address, newAddress } from './address.ts';
 import { isAnswer, type Observation } from './observation.ts';
 import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
@@ -68,7 +68,7 @@ function published(observations: readonly Observation[], changes: Changes = {}):
     ...changes,
   };
   const cache = {
-    ...{ name: monitored.name, cachegroup: cachegroupName('lima'), state: { monitored } as CacheState },
+    ...{ name: monitored.name, cachegroup: cachegroupName('lima'), state: { monitored } as LocalState },
     ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0, isResting: false },
   };
   const address = {

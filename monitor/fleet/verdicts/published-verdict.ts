@@ -30,7 +30,7 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   if (by === null) return null;
   const plain = { address, by, verdict: by.verdict, upFrom: null };
   const { monitored } = cache.state;
-  // `CacheStates` derives the text of a cache that is out of service from whether it is available.
+  // `GroupView` derives the text of a cache that is out of service from whether it is available.
   if (row === 'status' && !by.isUndated)
     return { ...plain, verdict: { ...unreachedVerdict(monitored), isAvailable: isAnswer(by) } };
   // An older monitor's text and a last state are final, and must not be quoted as a second opinion.

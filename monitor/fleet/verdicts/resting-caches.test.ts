@@ -293,7 +293,7 @@ describe("the caches of a monitor's own group", () => {
 
   it('are counted for the operator while they rest, until they are handed over', () => {
     const { fleet, monitor } = calm();
-    const answering = (): number => cacheReach(monitor.verdicts.known, monitor.states).answering;
+    const answering = (): number => cacheReach(monitor.verdicts.known, monitor.states.tracked).answering;
     assert.equal(answering(), 6);
     monitor.pollOnly('a1-0', 'a1-1');
     fleet.pass(200);

@@ -1,10 +1,10 @@
 /** See "A resting cache" in docs/internals/architecture.md. */
 
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { SharedTimes } from '../../health/cache-inputs.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import { AVAILABLE, statusText } from '../../health/status-text.ts';
 import type { Address, ObservedCache } from './address.ts';
+import type { SharedTimes } from './messages.ts';
 import { isAlike, isNewer, isRoutine, type Observation } from './observation.ts';
 import type { Records } from './records.ts';
 import type { Observer } from './roster-rows.ts';

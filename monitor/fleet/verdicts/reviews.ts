@@ -1,10 +1,10 @@
 import type { CacheName } from '../../../common/ids.ts';
-import type { ReceivedVerdict } from '../../health/cache-inputs.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { Address, LocalState, ObservedCache } from './address.ts';
 import { DeadCachegroups } from './dead-cachegroups.ts';
 import { decidingParts, isUnpolled } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
+import type { ReceivedVerdict } from './messages.ts';
 import { isAnswer, isRoutine, type Observation } from './observation.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { verdictToPublish } from './publish.ts';
@@ -32,7 +32,7 @@ export class Reviews {
     this.#firstReviewMs = NEVER;
   }
 
-  /** Takes the states that have changed in `CacheStates`, and reviews the resting caches that this affects. */
+  /** Takes the states that have changed, and reviews the resting caches that this affects. */
   update(states: readonly LocalState[]): void {
     const { caches, resting } = this.#known;
     const woken = new Set<ObservedCache>();
@@ -199,7 +199,7 @@ export class Reviews {
 
 /** The verdict that a cache was published with as it came to rest is no reason to wake it. */
 const endsRest = (before: LocalState, next: LocalState): boolean =>
-  isPolledLocally(before) !== isPolledLocally(next) || (next.decided ?? next.verdict)?.isAvailable !== true;
+  isPolledLocally(before) !== isPolledLocally(next) || (next.decided ?? next.own)?.isAvailable !== true;
 
 function observedBy({ awake }: ObservedCaches, monitors: readonly Observer[]): readonly ObservedCache[] {
   const isTheirs = ({ observations }: Address): boolean =>

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, groupName } from '../../../common/ids.ts';
-import type { CacheState } from '../../health/cache-state.ts';
 import { described } from '../../health/findings.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
 import { monitoredCache } from '../../health/testing/builders.ts';
 import type { Verdict } from '../../health/verdict.ts';
+import type { LocalState } from './address.ts';
 import { type Address, newAddress } from './address.ts';
 import { haveMostDeputiesFailed } from './deputies.ts';
 import type { Observation } from './observation.ts';
@@ -342,7 +342,7 @@ describe('without second opinions, a deputy', () => {
 describe('the wait for second opinions over the second IP family', () => {
   function deadlineAfter(answer: Observation): number {
     const addresses: Address[] = [];
-    const state = { monitored: monitoredCache() } as CacheState;
+    const state = { monitored: monitoredCache() } as LocalState;
     const cache = {
       ...{ name: state.monitored.name, cachegroup: cachegroupName('a1'), state, addresses },
       ...{ timeoutMs: 2000, families: [], index: 0, isResting: false },

@@ -2,9 +2,9 @@
 
 import type { Mutable } from '../../../common/mutable.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { SharedTimes } from '../../health/cache-inputs.ts';
 import type { Address, ObservedCache } from './address.ts';
 import { FAMILIES } from './families.ts';
+import type { SharedTimes } from './messages.ts';
 import type { Observation } from './observation.ts';
 import { RunSet } from './runs.ts';
 

@@ -1,39 +1,32 @@
 import { cacheName } from '../../../common/ids.ts';
 import { finish } from '../../../common/work.ts';
-import { CacheStates } from '../../health/cache-states.ts';
-import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
-import { CombinedStates } from '../../peers/combined-states.ts';
-import { PeerRule } from '../../peers/peer-rule.ts';
-import { PEERS, PeerStates } from '../../peers/peer-states.ts';
 import { answered, answerOf } from '../../peers/testing/answers.ts';
 import { planHealth } from '../../pipeline/cache-plan.ts';
 import { cacheServer, recordError, recordGood, snapshotOf } from '../../testing/configs.ts';
+import type { DeciderKind } from '../../testing/test-states.ts';
+import { TestStates } from '../../testing/test-states.ts';
 import { CdnHistory } from '../cdn-history.ts';
 import { HistoryReader, historyLines } from '../history-format.ts';
 
 export const EDGE = cacheName('edge-1');
 
 /** A monitor with the caches `edge-1` and `edge-2`, and the peer `tm-2`. */
-export function monitor() {
+export function monitor(kind?: DeciderKind) {
   const history = new CdnHistory();
   const onEvent = history.recordEvent.bind(history);
-  const peers = new PeerStates<string>(PEERS, onEvent);
-  peers.apply(['tm-2'], 60_000);
-  const combined = new CombinedStates({
-    deliveryServices: new DeliveryServiceStates(onEvent),
+  const states: TestStates = new TestStates(kind, {
     onEvent,
-    onChange: (cache, timeMs) => history.cacheChanged(cache, peers.available, timeMs),
+    onChange: (cache, timeMs) => history.cacheChanged(cache, states.peers.available, timeMs),
   });
-  const rule = new PeerRule(peers, combined, onEvent);
-  const states = new CacheStates(onEvent, (state, timeMs) => rule.localChanged(state, timeMs));
+  const { peers, combined } = states;
+  peers.apply(['tm-2'], 60_000);
   const apply = (caches = [cacheServer('edge-1'), cacheServer('edge-2')], timeMs = 0) => {
     const settings = { cachePollingProtocol: 'ipv4only', statPolling: false } as const;
     states.apply(planHealth(snapshotOf({ caches }), settings).health, timeMs);
-    rule.apply(states.sorted, [], 'optimistic', timeMs);
   };
   apply();
   const peerSees = (verdict: string, timeMs: number) =>
-    rule.peersChanged(peers.record(answered('tm-2', answerOf({ 'edge-1': verdict }), timeMs)), timeMs);
+    states.hear(answered('tm-2', answerOf({ 'edge-1': verdict }), timeMs));
   const ofCache = () => history.log.ofCache(EDGE).map(({ timeMs, kind }) => `${timeMs} ${kind}`);
   return { history, peers, combined, states, apply, peerSees, ofCache };
 }

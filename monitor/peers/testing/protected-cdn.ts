@@ -3,8 +3,7 @@
 import { cachegroupName, cacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
-import { CacheStates } from '../../health/cache-states.ts';
-import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
+import type { AvailabilityEvent } from '../../health/events.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { NO_PROTECTION, type Protection } from '../../health/protection.ts';
@@ -20,11 +19,10 @@ import {
 import { DOWN } from '../../health/verdict.ts';
 import { CrStatesWriter } from '../../serve/cr-states.ts';
 import { asRaw } from '../../serve/cr-states-views.ts';
-import { CombinedStates } from '../combined-states.ts';
+import { type DeciderKind, TestStates } from '../../testing/test-states.ts';
+import type { CombinedStates } from '../combined-states.ts';
 import { ErrorOutliers } from '../error-outliers.ts';
 import { type PeerAnswer, readPeerAnswer } from '../peer-answer.ts';
-import { PeerRule } from '../peer-rule.ts';
-import { PEERS, PeerStates } from '../peer-states.ts';
 import type { Traffic } from '../room.ts';
 
 export type Answer = 'good' | 'overloaded' | 'dead' | 'unmeasured' | 'not-available';
@@ -71,37 +69,29 @@ export class TestMonitor {
   readonly events: string[] = [];
   /** The caches whose changes the history has got. */
   readonly changed: string[] = [];
-  readonly peers = new PeerStates<MonitorName>(PEERS, () => {});
-  readonly states: CacheStates;
+  readonly peers: TestStates['peers'];
+  readonly states: TestStates;
   readonly combined: CombinedStates;
-  readonly rule: PeerRule;
   readonly outliers: ErrorOutliers;
   /** While it is false, the polls of its peers have no result yet. */
   hearsPeers = true;
   /** The traffic of each cache, as this monitor knows it. */
   trafficOf = (_cache: string): Traffic => ({ kbps: null, fullKbps: null });
 
-  constructor(name: string) {
+  constructor(name: string, kind?: DeciderKind) {
     this.name = monitorName(name);
-    const onEvent = (event: { name: string; description: string }): void =>
-      void this.events.push(`${event.name}: ${event.description}`);
-    const hasAskedPeers = (): boolean => this.peers.sorted.every(({ lastMs }) => lastMs !== null);
-    this.states = new CacheStates(
-      onEvent,
-      (state, ms) => this.rule.localChanged(state, ms),
-      undefined,
-      hasAskedPeers,
-    );
-    const deliveryServices = new DeliveryServiceStates(() => {});
-    this.combined = new CombinedStates({
-      deliveryServices,
+    const onEvent = ({ type, name, description }: AvailabilityEvent): void => {
+      if (type !== 'PEER') this.events.push(`${name}: ${description}`);
+    };
+    this.states = new TestStates(kind, {
       onChange: ({ monitored }) => this.changed.push(monitored.name),
-      endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
+      endHold: (cache, timeMs) => this.states.tracked.endHold(cache, 'overload', timeMs),
       measure: (caches) => caches.map(({ monitored }) => this.trafficOf(monitored.name)),
       onEvent,
     });
-    this.rule = new PeerRule(this.peers, this.combined, onEvent);
-    this.outliers = new ErrorOutliers(this.states);
+    this.peers = this.states.peers;
+    this.combined = this.states.combined;
+    this.outliers = new ErrorOutliers(this.states.tracked);
   }
 
   /** Its answer to `?raw`, or null while it is starting. */
@@ -115,13 +105,14 @@ export class TestMonitor {
     const outcome =
       answer === null ? ({ kind: 'error', reason: '503' } as const) : ({ kind: 'answer', answer } as const);
     const polled = { peer: monitorName(peer), endMs: nowMs, monotonicMs: nowMs, outcome };
-    this.rule.peersChanged(this.peers.record(polled), nowMs);
+    this.states.hear(polled);
     this.combined.reviewMinimums(nowMs, answer?.stays);
-    this.states.adoptHoldsOf(answer?.caches ?? []);
+    this.states.tracked.adoptHoldsOf(answer?.caches ?? []);
   }
 }
 
 export interface ProtectedCdnOptions extends Partial<Protection> {
+  readonly kind?: DeciderKind;
   /** The number of caches in each cachegroup. Those of `a` are called `a0`, `a1` and so on. */
   readonly cachegroups?: Readonly<Record<string, number>>;
   readonly monitors?: number;
@@ -139,6 +130,7 @@ export class ProtectedCdn {
   /** The monitors have their verdicts when it returns. */
   constructor(options: ProtectedCdnOptions) {
     const {
+      kind,
       cachegroups = { a: 8 },
       monitors = 1,
       protocol = 'optimistic',
@@ -155,7 +147,7 @@ export class ProtectedCdn {
         return new TestCache(monitoredCache({ name: server.name, server, ...rules }));
       }),
     );
-    this.monitors = Array.from({ length: monitors }, (_, index) => new TestMonitor(`tm-${index}`));
+    this.monitors = Array.from({ length: monitors }, (_, index) => new TestMonitor(`tm-${index}`, kind));
     this.configure([], {}).run(4);
   }
 
@@ -237,13 +229,12 @@ export class ProtectedCdn {
     return this.caches.filter(({ monitored }) => names.includes(monitored.name));
   }
 
-  #apply({ name, states, peers, rule }: TestMonitor): void {
-    states.apply(configOf(this.caches.map(({ monitored }) => monitored)), this.nowMs);
+  #apply({ name, states, peers }: TestMonitor): void {
     peers.apply(
       this.monitors.map((one) => one.name).filter((one) => one !== name),
       60_000,
     );
-    rule.apply(states.sorted, [], this.#protocol, this.nowMs);
+    states.apply(configOf(this.caches.map(({ monitored }) => monitored)), this.nowMs, this.#protocol);
   }
 
   #poll({ name, states }: TestMonitor): void {

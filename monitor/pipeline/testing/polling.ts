@@ -2,8 +2,6 @@ import net from 'node:net';
 import type { TestContext } from 'node:test';
 import { cacheName, deliveryServiceId, monitorName } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
-import { CacheStates } from '../../health/cache-states.ts';
-import type { AvailabilityEvent } from '../../health/events.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { Decider } from '../../peers/decider.ts';
 import { pollingParameters } from '../../poll/polling-parameters.ts';
@@ -11,12 +9,12 @@ import { Statistics } from '../../stats/statistics.ts';
 import {
   cacheServer,
   networkInterface,
-  StatesWithoutPeers,
   sample,
   settings,
   snapshotOf,
   profile as usualProfile,
 } from '../../testing/configs.ts';
+import { TestStates } from '../../testing/test-states.ts';
 import { planHealth } from '../cache-plan.ts';
 import { PollProcessor } from '../poll-processor.ts';
 export const edge1 = cacheName('edge-1');
@@ -43,20 +41,20 @@ export const goodPoll = (changes: Partial<ParsedPoll>): ParsedPoll => ({
 });
 
 /** Polls one cache and collects events and errors. It stops with the test. */
-export function pollingOf(t: TestContext, changes: (states: CacheStates) => Partial<Decider> = () => ({})) {
+export function pollingOf(t: TestContext, changes: (states: TestStates) => Partial<Decider> = () => ({})) {
   const ignore = (): void => {};
   const statistics = new Statistics(monitorName('tm-1'), ignore);
-  const events: AvailabilityEvent[] = [];
-  const states = new CacheStates((event) => events.push(event), ignore);
+  const states = new TestStates();
+  const { events } = states;
   const errors: string[] = [];
   const warnings: string[] = [];
   const polling = new PollProcessor({
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
-    states,
-    decider: Object.assign(new StatesWithoutPeers().rule, changes(states)),
+    states: states.tracked,
+    decider: Object.assign(states.decider, changes(states)),
     statistics,
-    notifyPeers: ignore,
+    gate: { update: ignore },
     onWarning: (message) => warnings.push(message),
     onError: (message) => errors.push(message),
     onFault: (error) => errors.push(String(error)),

@@ -47,13 +47,13 @@ function scopeOf(query: Query): ValuesScope {
 }
 
 async function detailsReply(served: Served, query: Query): Promise<Reply> {
-  const { groups, states } = served;
+  const { groups, views } = served;
   if (groups === null) return NOT_DISTRIBUTED;
   const name = query.get('cache')?.[0];
   if (name === undefined) return textError(400, `name the cache: ${DETAILS_ROUTE}?cache=NAME`);
   const { self } = groups.values;
   if (self === null) return NO_PLAN;
-  const state = states.get(cacheName(name));
+  const state = views.get(cacheName(name));
   const hops = Math.min(MAX_HOPS - 1, Number.parseInt(query.get('hops')?.[0] ?? '', 10) || 0);
   const result =
     state === undefined

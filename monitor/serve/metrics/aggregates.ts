@@ -2,8 +2,9 @@ import type { DeliveryServiceId } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { ownValues } from '../../fleet/values/cache-values.ts';
 import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
-import { type CacheState, hasOwnVerdict, isKnown, isPolledLocally } from '../../health/cache-state.ts';
+import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import type { Vitals } from '../../health/vitals.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { fullKbpsOf } from '../../ui/page/capacity.ts';
 import { currentVitals } from '../cache-statuses.ts';
 import { ownCapacityKbps } from '../totals.ts';
@@ -30,11 +31,11 @@ export interface CachegroupSums {
 
 /** Computes all sums in one loop over the caches. */
 export function cachegroupSums(
-  caches: readonly CacheState[],
-  isAvailable: (cache: CacheState) => boolean,
-  isUnconfirmed: (cache: CacheState) => boolean,
-  isOverridden: (cache: CacheState) => boolean,
-  isDownOver: (cache: CacheState, family: Family) => boolean,
+  caches: readonly CacheView[],
+  isAvailable: (cache: CacheView) => boolean,
+  isUnconfirmed: (cache: CacheView) => boolean,
+  isOverridden: (cache: CacheView) => boolean,
+  isDownOver: (cache: CacheView, family: Family) => boolean,
 ): ReadonlyMap<string, CachegroupSums> {
   const sums = new Map<string, CachegroupSums>();
   for (const state of caches) {
@@ -65,7 +66,7 @@ export function cachegroupSums(
     if (state.monitored.status !== 'ONLINE') total.polled++;
     if (hasOwnVerdict(state)) total.measured++;
     if (isPolledLocally(state)) total.direct++;
-    if (!isKnown(state)) total.unknown++;
+    if (!state.isKnown) total.unknown++;
     if (isOverridden(state)) total.overridden++;
     if (isDownOver(state, 'ipv4')) total.familyDown.ipv4++;
     if (isDownOver(state, 'ipv6')) total.familyDown.ipv6++;
@@ -88,7 +89,7 @@ export interface CachegroupLoad {
 }
 
 /** The traffic and the capacity of a cache, or of one of its interfaces. */
-type Measure = (cache: CacheState, vitals: Vitals) => readonly { kbpsOut: number; maxKbps: number }[];
+type Measure = (cache: CacheView, vitals: Vitals) => readonly { kbpsOut: number; maxKbps: number }[];
 
 /** Virtual interfaces report no speed. */
 export const byLinkSpeed: Measure = (_, { interfaces }) => interfaces.filter(({ maxKbps }) => maxKbps > 0);
@@ -104,8 +105,8 @@ export const byLowestLimit: Measure = (cache, { kbpsOut }) => {
  * Returns the load of each cachegroup in which this monitor measures a REPORTED cache. Health polls suffice.
  */
 export function cachegroupLoads(
-  caches: readonly CacheState[],
-  isAvailable: (cache: CacheState) => boolean,
+  caches: readonly CacheView[],
+  isAvailable: (cache: CacheView) => boolean,
   measure: Measure,
 ): ReadonlyMap<string, CachegroupLoad> {
   const loads = new Map<string, CachegroupLoad>();
@@ -126,10 +127,10 @@ export function cachegroupLoads(
 
 /** Returns the cache with the highest value in each cachegroup. Of equal ones, the first wins. */
 export function highestByCachegroup(
-  caches: readonly CacheState[],
-  measure: (cache: CacheState) => number | null,
-): readonly CacheState[] {
-  const highest = new Map<string, { readonly cache: CacheState; readonly value: number }>();
+  caches: readonly CacheView[],
+  measure: (cache: CacheView) => number | null,
+): readonly CacheView[] {
+  const highest = new Map<string, { readonly cache: CacheView; readonly value: number }>();
   for (const cache of caches) {
     const [value, { cachegroup }] = [measure(cache), cache.monitored.server];
     if (value !== null && value > (highest.get(cachegroup)?.value ?? Number.NEGATIVE_INFINITY))
@@ -139,10 +140,10 @@ export function highestByCachegroup(
 }
 
 /** Keyed by the list of caches, which is replaced with each snapshot. */
-const known = new WeakMap<readonly CacheState[], ReadonlySet<DeliveryServiceId>>();
+const known = new WeakMap<readonly CacheView[], ReadonlySet<DeliveryServiceId>>();
 
 /** Returns the delivery services that have caches. Computed once per snapshot. */
-export function assignedServices(caches: readonly CacheState[]): ReadonlySet<DeliveryServiceId> {
+export function assignedServices(caches: readonly CacheView[]): ReadonlySet<DeliveryServiceId> {
   const found = known.get(caches);
   if (found !== undefined) return found;
   const assigned = new Set<DeliveryServiceId>();

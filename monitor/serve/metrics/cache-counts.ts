@@ -1,7 +1,7 @@
 /** The metrics that take a visit of every cache. */
 
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { CacheState } from '../../health/cache-state.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { findLostPaths } from '../lost-paths.ts';
 import type { MarksOf } from '../protection-marks.ts';
 import {
@@ -20,18 +20,18 @@ import { type MetricValue, one } from './text.ts';
 
 export interface CountedCaches {
   /** All caches with a state. */
-  readonly caches: readonly CacheState[];
+  readonly caches: readonly CacheView[];
   /** Returns the verdict in CrStates. */
-  readonly isAvailable: (cache: CacheState) => boolean;
+  readonly isAvailable: (cache: CacheView) => boolean;
   /** Returns true if that verdict is only the last known one, as all are while routers get 503. */
-  readonly isUnconfirmed: (cache: CacheState) => boolean;
-  readonly isFamilyDown: (cache: CacheState, family: Family) => boolean;
+  readonly isUnconfirmed: (cache: CacheView) => boolean;
+  readonly isFamilyDown: (cache: CacheView, family: Family) => boolean;
   /** Returns the IP family over which all available caches of this monitor are down. Default: none. */
   readonly lostFamily?: () => Family | null;
-  readonly isOverridden: (cache: CacheState) => boolean;
+  readonly isOverridden: (cache: CacheView) => boolean;
   readonly marksOf: MarksOf;
   /** Returns the number of its availability changes in CrStates in the last 15 minutes. Default: 0. */
-  readonly recentChanges?: (cache: CacheState) => number;
+  readonly recentChanges?: (cache: CacheView) => number;
   readonly bandwidthKbps: () => number;
   readonly capacityKbps: () => number;
 }
@@ -52,7 +52,7 @@ export function countCaches(monitor: CountedCaches) {
     cachegroups.map(([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
   const total = (value: (sums: CachegroupSums) => number): MetricValue[] =>
     one(cachegroups.reduce((sum, [, sums]) => sum + value(sums), 0));
-  const changesOf = (cache: CacheState): number => monitor.recentChanges?.(cache) ?? 0;
+  const changesOf = (cache: CacheView): number => monitor.recentChanges?.(cache) ?? 0;
   const flapping = countFailures(
     monitor.caches,
     (cache) => cache.monitored.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
@@ -115,15 +115,15 @@ export function countCaches(monitor: CountedCaches) {
   return { sumsOf, values };
 }
 
-const namesOf = ({ monitored }: CacheState) => ({
+const namesOf = ({ monitored }: CacheView) => ({
   cache: monitored.name,
   cachegroup: monitored.server.cachegroup,
 });
 
-export const serviceSeconds = ({ polls: { health } }: CacheState): number | null =>
+export const serviceSeconds = ({ polls: { health } }: CacheView): number | null =>
   health.isAnswering && health.serviceMs !== undefined ? health.serviceMs / 1000 : null;
 
-export const expirySeconds = ({ polls: { health } }: CacheState): number | null =>
+export const expirySeconds = ({ polls: { health } }: CacheView): number | null =>
   health.certificateEndMs === undefined ? null : health.certificateEndMs / 1000;
 
 const loadValues = (loads: ReadonlyMap<string, CachegroupLoad>, part: keyof CachegroupLoad): MetricValue[] =>

@@ -1,10 +1,10 @@
-import type { CacheState } from '../../health/cache-state.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { type MarksOf, roundedShare } from '../protection-marks.ts';
 import { MAX_NAMED_CACHES } from './definitions.ts';
 import type { MetricValue } from './text.ts';
 
 /** Returns the values of the metrics on kept, held and outlier caches. `caches` must be sorted by name. */
-export function protectionValues(caches: readonly CacheState[], marksOf: MarksOf) {
+export function protectionValues(caches: readonly CacheView[], marksOf: MarksOf) {
   const [kept, held, outliers] = [new SeriesCounts(), new SeriesCounts(), new SeriesCounts()];
   const named: MetricValue[] = [];
   for (const state of caches) {

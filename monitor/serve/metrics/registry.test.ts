@@ -34,7 +34,7 @@ describe('a scrape', () => {
     const registry = new MetricsRegistry({
       state: () => ({ ...readState(), bandwidthKbps: () => ++counts }),
       perCache: () => false,
-      recount: new Recount({ states, combined: states.combined }, () => 86_400_000),
+      recount: new Recount({ states: states.tracked, combined: states.combined }, () => 86_400_000),
     });
     const available = async () =>
       /^tm_cachegroup_caches_available\S* (\d+)$/m.exec(await textOf(await registry.reply()))?.[1];

@@ -118,7 +118,7 @@ export function monitorState(
   requestCounters: RequestCounters,
   ready: boolean,
 ): MonitorState {
-  const { identity, states, combined, peering, statistics } = served;
+  const { identity, views, combined, peering, statistics } = served;
   const { monitor, ops } = served.settings();
   const trafficOps = served.trafficOps();
   const { traffic } = statistics;
@@ -135,13 +135,13 @@ export function monitorState(
     ready,
     errors: served.errors(),
     events: served.events.revision,
-    caches: states.sorted,
+    caches: views.sorted,
     isAvailable: ({ monitored }) => combined.get(monitored.name)?.isAvailable ?? false,
     isUnconfirmed: ({ monitored: { name, status } }) =>
       !answersRouters || (status === 'REPORTED' && served.groups?.isUnknown(name) === true),
     isFamilyDown: ({ monitored }, family) =>
       isFamilyDown(combined.get(monitored.name), family, monitor.cachePollingProtocol),
-    lostFamily: () => lostFamily(states.sorted, combined, monitor.cachePollingProtocol),
+    lostFamily: () => lostFamily(views.sorted, combined, monitor.cachePollingProtocol),
     isOverridden: ({ monitored }) => combined.get(monitored.name)?.isOverridden ?? false,
     marksOf: (state) => marksOf(served, state),
     recentChanges: ({ monitored }) => combined.get(monitored.name)?.recentChanges(nowMs) ?? 0,
@@ -150,7 +150,7 @@ export function monitorState(
     quorum: peering.quorumProblem() === null,
     quorumMinimum: Math.max(0, monitor.peerOptimisticQuorumMin),
     deliveryServices: combined.deliveryServices,
-    bandwidthKbps: () => (monitor.statPolling ? traffic.totalKbps : Number(bandwidthKbps(states.sorted))),
+    bandwidthKbps: () => (monitor.statPolling ? traffic.totalKbps : Number(bandwidthKbps(views.sorted))),
     capacityKbps: sharedValues(served).capacityKbps,
     answers: requestCounters.routes,
     peerTraffic: requestCounters.peers.collect(),

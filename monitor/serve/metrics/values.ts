@@ -3,9 +3,9 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { SiteStatus } from '../../../common/sites/site-status.ts';
 import type { TrafficOpsStatus } from '../../../common/snapshot/feed/feed.ts';
 import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
-import type { CacheState } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
 import { type PollerName, wholeMs } from '../../health/parsed-poll.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import type { GroupView } from '../../peers/groups-view.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import type { Histogram } from '../../poll/histogram.ts';
@@ -202,7 +202,7 @@ export function metricValues(monitor: MonitorState, counts = countCaches(monitor
   };
 }
 
-const measuredVitals = (cache: CacheState) => (cache.monitored.hasNoPayload ? null : currentVitals(cache));
+const measuredVitals = (cache: CacheView) => (cache.monitored.hasNoPayload ? null : currentVitals(cache));
 
 /** Never negative, even if the clock is set back. */
 const ageSeconds = (nowMs: number, thenMs: number): number => Math.max(0, nowMs - thenMs) / 1000;
@@ -244,10 +244,10 @@ function histogramValues(counters: Histogram, labels: MetricValue['labels']): Me
   ];
 }
 
-type Availability = (cache: CacheState) => boolean;
+type Availability = (cache: CacheView) => boolean;
 
 /** Returns null if the value is unknown. */
-type Reading = (cache: CacheState, isAvailable: Availability) => number | null;
+type Reading = (cache: CacheView, isAvailable: Availability) => number | null;
 
 const readings: Readonly<Record<CacheMetricName, Reading>> = {
   tm_cache_available: (cache, isAvailable) => (isAvailable(cache) ? 1 : 0),
@@ -266,7 +266,7 @@ const readings: Readonly<Record<CacheMetricName, Reading>> = {
 /** Yields the value of the metric for each cache that has one. */
 export function* cacheValues(
   name: CacheMetricName,
-  caches: readonly CacheState[],
+  caches: readonly CacheView[],
   isAvailable: Availability,
 ): Generator<MetricValue> {
   for (const cache of caches) {

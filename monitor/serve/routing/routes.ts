@@ -5,7 +5,7 @@ import { withoutCredentials } from '../../../common/url-credentials.ts';
 import { FINDINGS_HEADER, OBSERVATIONS_ROUTE, SECOND_OPINION_ROUTE } from '../../api/paths.ts';
 import { queueReport } from '../../fleet/peering/report-queue.ts';
 import type { Sender } from '../../fleet/reports/senders.ts';
-import type { CacheState } from '../../health/cache-state.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import { apiDescriptionRoute } from '../api-description.ts';
 import { cacheHealthRoute } from '../cache-health.ts';
@@ -49,13 +49,13 @@ const SETTLE_MS_PER_OTHER_CACHE = 0.5;
 
 /** Returns the data routes. The busiest come first, because Express tries them in order. */
 export function createRoutes(served: Served): readonly Route[] {
-  const { identity, states, combined, peering } = served;
+  const { identity, states, views, combined, peering } = served;
   const boot = identity.startedMs.toString(36);
   const settleMs = (): number => served.settings().monitor.healthFlushIntervalMs;
   /** Caches a body until the state of a cache changes. */
   const stateBody = (
     build: BodySource['build'],
-    revision = () => states.revision,
+    revision = () => views.revision,
     settle = settleMs,
   ): CachedResponse => {
     // Thresholds can change a delivery service without a new verdict, but never without an event.
@@ -64,33 +64,33 @@ export function createRoutes(served: Served): readonly Route[] {
   };
   const values = sharedValues(served);
   const routersSettleMs = (): number => {
-    const others = served.groups === null ? 0 : states.sorted.length - states.polledLocally.length;
+    const others = served.groups === null ? 0 : views.sorted.length - states.polledLocally.length;
     return Math.max(settleMs(), SETTLE_MS_PER_OTHER_CACHE * others);
   };
   const crStatesBody = (view: CrStatesView, hasFindings = false): CachedResponse => {
     const writer = new CrStatesWriter(view, hasFindings);
-    return stateBody(() => writer.write(), undefined, view === views.all ? routersSettleMs : settleMs);
+    return stateBody(() => writer.write(), undefined, view === crStates.all ? routersSettleMs : settleMs);
   };
   // Traffic Router cannot use the CrConfig of a CDN file, so no client lags behind its names.
-  const views = crStatesViews(states, combined, served.groups, () =>
+  const crStates = crStatesViews(views, combined, served.groups, () =>
     served.snapshot()?.monitoring.isFromFile ? [] : served.snapshots.moves.newNames,
   );
   const bodiesOf = (hasFindings: boolean) => ({
-    all: crStatesBody(views.all, hasFindings),
-    raw: crStatesBody(views.raw, hasFindings),
-    local: crStatesBody(views.local, hasFindings),
+    all: crStatesBody(crStates.all, hasFindings),
+    raw: crStatesBody(crStates.raw, hasFindings),
+    local: crStatesBody(crStates.local, hasFindings),
   });
   const [plain, withFindings] = [bodiesOf(false), bodiesOf(true)];
   const statusesBody = stateBody(
     () =>
       encodeInSlices(
         cacheStatusParts(
-          states.configured,
+          views.configured,
           (state) => shownValues(served, state),
           (state) => marksOf(served, state),
         ),
       ),
-    () => states.revision + (served.groups?.values.revision ?? 0),
+    () => views.revision + (served.groups?.values.revision ?? 0),
   );
   const events = new CachedResponse({
     urgent: () => served.events.revision,
@@ -99,7 +99,7 @@ export function createRoutes(served: Served): readonly Route[] {
     settleMs,
     boot,
   });
-  const groupsBody = (caches: () => readonly CacheState[]): CachedResponse =>
+  const groupsBody = (caches: () => readonly CacheView[]): CachedResponse =>
     new CachedResponse({
       urgent: () => states.pollersRevision,
       // The ages keep growing, so the document is rebuilt once a second, however many clients request it.
@@ -120,7 +120,7 @@ export function createRoutes(served: Served): readonly Route[] {
       settleMs: () => GROUPS_SETTLE_MS,
       boot,
     });
-  const groups = { whole: groupsBody(() => states.sorted), brief: groupsBody(() => []) };
+  const groups = { whole: groupsBody(() => views.sorted), brief: groupsBody(() => []) };
   const documents = snapshotBodies(boot);
 
   const text = (path: string, contentType: string, body: () => string): Route => ({
@@ -132,7 +132,7 @@ export function createRoutes(served: Served): readonly Route[] {
   const peerStatesOf =
     (peers: () => readonly PeerState<string>[]): Route['answer'] =>
     ({ query, argument }) => {
-      const typeOf = (name: CacheName) => states.get(name)?.monitored.type;
+      const typeOf = (name: CacheName) => views.get(name)?.monitored.type;
       return peerStates(query, argument, { peers: peers(), typeOf, nowMs: Date.now() });
     };
 
@@ -160,7 +160,7 @@ export function createRoutes(served: Served): readonly Route[] {
     },
     { path: '/publish/EventLog', answer: () => json(events.current()) },
     number('/publish/Stats', () =>
-      processStats(identity, processState(served), states.sorted, peering.states.sorted),
+      processStats(identity, processState(served), views.sorted, peering.states.sorted),
     ),
     number('/publish/ConfigDoc', () => {
       const { cdn, usingDummyTo } = served.trafficOps();
@@ -168,9 +168,9 @@ export function createRoutes(served: Served): readonly Route[] {
       return configDoc(ops, cdn ?? ops.cdnName, usingDummyTo);
     }),
     { path: '/api/cache-statuses', answer: watchingValues(served, () => json(statusesBody.current())) },
-    number('/api/cache-count', () => cacheCount(states.sorted)),
-    number('/api/cache-available-count', () => availableCount(states.sorted)),
-    number('/api/cache-down-count', () => downCount(states.sorted)),
+    number('/api/cache-count', () => cacheCount(views.sorted)),
+    number('/api/cache-available-count', () => availableCount(views.sorted)),
+    number('/api/cache-down-count', () => downCount(views.sorted)),
     number('/api/bandwidth-kbps', () => values.bandwidthKbps()),
     number('/api/bandwidth-capacity-kbps', () => values.goCapacityKbps()),
     text('/api/version', 'text/plain', () => versionText(identity)),

@@ -2,8 +2,8 @@ import type { CacheName } from '../../../common/ids.ts';
 import { type CacheType, parseServerStatus } from '../../../common/snapshot/monitoring.ts';
 import { findServiceAddresses } from '../../../common/snapshot/service-addresses.ts';
 import { STEP_ITEMS, type Work } from '../../../common/work.ts';
-import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import type { CacheHistory } from '../../stats/history/cache-history.ts';
 import type { ComputedContext } from '../../stats/history/computed-stats.ts';
 import type { StatHistory } from '../../stats/history/stat-history.ts';
@@ -24,7 +24,7 @@ export interface ServedCache {
 }
 
 /** @param isAvailable the combined verdict */
-export const servedCache = ({ monitored }: CacheState, isAvailable: boolean): ServedCache =>
+export const servedCache = ({ monitored }: CacheView, isAvailable: boolean): ServedCache =>
   new LazyServedCache(monitored, isAvailable);
 
 /** Computes values lazily: each request goes through all caches, but often needs only one. */

@@ -1,7 +1,7 @@
 import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
 import { isFamilyDown } from '../../peers/lost-family.ts';
 import { PollCounters } from '../../poll/poll-counters.ts';
-import { cacheServer, snapshotOf, statesOf } from '../../testing/configs.ts';
+import { cacheServer, groupStatesOf, snapshotOf } from '../../testing/configs.ts';
 import type { MonitorState } from '../metrics/values.ts';
 import { NO_MARKS } from '../protection-marks.ts';
 
@@ -12,7 +12,7 @@ export function monitorOf(
   caches: readonly CacheServer[] = [cacheServer('edge-1')],
   changes: Partial<MonitorState> = {},
 ) {
-  const states = statesOf({ caches, deliveryServices: ['ds-1', 'ds-2'] });
+  const states = groupStatesOf({ caches, deliveryServices: ['ds-1', 'ds-2'] });
   const health = new PollCounters();
   health.retain(new Set(caches.map(({ cachegroup }) => cachegroup)));
   const readState = (): MonitorState => ({

@@ -14,7 +14,7 @@ import type { Limit, MonitorVerdict, Since } from '../../api/shared-schemas.ts';
 import { type CacheValues, isAnswered } from '../../fleet/values/cache-values.ts';
 import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import { limitKbpsOf } from '../../fleet/values/traffic-limit.ts';
-import { type CacheState, isPolledLocally, judgedBy } from '../../health/cache-state.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
 import { type Cause, HEALTHY } from '../../health/cause.ts';
 import { explain } from '../../health/explain.ts';
 import type { PollerState } from '../../health/local-polls.ts';
@@ -23,6 +23,7 @@ import { wholeMs } from '../../health/parsed-poll.ts';
 import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { CdnHistory } from '../../history/cdn-history.ts';
+import { type CacheView, judgedBy, upFromOf } from '../../peers/cache-view.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import type { RecentPolls } from '../../stats/recent-polls.ts';
 import { cacheFilter, tableState } from '../cache-filter.ts';
@@ -39,31 +40,30 @@ import { type ResponseBody, responseBody } from '../http/cached-response.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
-import { upFromOf } from '../lost-paths.ts';
 import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
 
 export interface CacheTableSource {
-  readonly caches: readonly CacheState[];
+  readonly caches: readonly CacheView[];
   /** Returns the verdict that routers get. */
-  readonly isAvailable: (state: CacheState) => boolean;
+  readonly isAvailable: (state: CacheView) => boolean;
   /** Returns the time since which routers get this verdict or it is kept, or null if there is no verdict yet. */
-  readonly sinceOf: (state: CacheState) => Since | null;
+  readonly sinceOf: (state: CacheView) => Since | null;
   /** Returns true if monitors or groups disagree about the cache. Default: false. */
-  readonly isDisputed?: (state: CacheState) => boolean;
+  readonly isDisputed?: (state: CacheView) => boolean;
   readonly marksOf: MarksOf;
-  readonly valuesOf: (state: CacheState) => ShownValues;
+  readonly valuesOf: (state: CacheView) => ShownValues;
   /** Returns the IP family over which routers get an available cache as down, if it is polled. */
-  readonly downFamilyOf?: (state: CacheState) => Family | null;
+  readonly downFamilyOf?: (state: CacheView) => Family | null;
   /** Returns true if the verdict is only the last known state, or routers do not get it. */
-  readonly isUnconfirmed?: (state: CacheState) => boolean;
+  readonly isUnconfirmed?: (state: CacheView) => boolean;
   /** Returns the start of an available cache's trouble, except that of a lost IP family. */
-  readonly troubleSinceOf?: (state: CacheState, isUnconfirmed: boolean) => Since | null;
+  readonly troubleSinceOf?: (state: CacheView, isUnconfirmed: boolean) => Since | null;
   /** Returns the cause that routers get if a peer takes the cache down, and otherwise null. */
-  readonly peerCauseOf?: (state: CacheState) => Cause | null;
+  readonly peerCauseOf?: (state: CacheView) => Cause | null;
 }
 
 export interface CacheDetailSource extends CacheTableSource {
-  readonly limitsOf?: (state: CacheState) => readonly Limit[];
+  readonly limitsOf?: (state: CacheView) => readonly Limit[];
   readonly peers?: readonly PeerState<string>[];
 }
 
@@ -109,7 +109,7 @@ export function filteredCacheTable(
   const passes = cacheFilter(query, (state) => tableState(state, source.isAvailable(state)));
   if (typeof passes === 'string') return textError(400, passes);
   const disputed: string[] = [];
-  const selected = function* (): Generator<CacheState> {
+  const selected = function* (): Generator<CacheView> {
     for (const state of source.caches) {
       if (!passes(state)) continue;
       if (source.isDisputed?.(state)) disputed.push(state.monitored.name);
@@ -125,14 +125,14 @@ export function filteredCacheTable(
   return json({ pieces: coalesced(parts()) });
 }
 
-function cachegroupIndexes(caches: readonly CacheState[]): ReadonlyMap<string, number> {
+function cachegroupIndexes(caches: readonly CacheView[]): ReadonlyMap<string, number> {
   const indexes = new Map<string, number>();
   for (const { monitored } of caches)
     indexes.getOrInsertComputed(monitored.server.cachegroup, () => indexes.size);
   return indexes;
 }
 
-function rowOf(state: CacheState, source: CacheTableSource, cachegroups: ReadonlyMap<string, number>) {
+function rowOf(state: CacheView, source: CacheTableSource, cachegroups: ReadonlyMap<string, number>) {
   const { monitored, verdict } = state;
   const values = source.valuesOf(state);
   const since = source.sinceOf(state);
@@ -181,7 +181,7 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
 }
 
 /** Only outliers and ejected caches have a typical share. */
-const errorShares = ({ errorShare }: CacheState, { outlier }: Marks) => ({
+const errorShares = ({ errorShare }: CacheView, { outlier }: Marks) => ({
   errorShare: outlier === null ? errorShare && roundedShare(errorShare) : roundedShare(outlier.share),
   typicalErrorShare: outlier && roundedShare(outlier.typicalShare),
 });
@@ -190,7 +190,7 @@ const errorShares = ({ errorShare }: CacheState, { outlier }: Marks) => ({
  * Writes `/api/cache-index` for the search: FQDN, addresses and delivery services of each cache. It changes
  * only with the snapshot. `services` is an index into `serviceLists`, because many caches share one list.
  */
-export function* cacheIndexParts(caches: readonly CacheState[]): Generator<string> {
+export function* cacheIndexParts(caches: readonly CacheView[]): Generator<string> {
   const lists = new Map<readonly DeliveryServiceId[], number>();
   yield '{"caches":';
   yield* arrayParts(caches, ({ monitored: { name, server, deliveryServices } }) => {
@@ -264,7 +264,7 @@ export function cacheDetail(query: Query, source: CacheDetailSource, from = NOT_
 
 /** Returns the members of `/api/cache` that come from polls. */
 export const measuredDetail = (
-  state: CacheState,
+  state: CacheView,
   values: CacheValues,
   limits: readonly Limit[],
 ): PollerDetails['measured'] => ({
@@ -296,7 +296,7 @@ export function cacheHistory(
 /** Lists the peers that have a verdict on the cache, and those that do not answer. */
 export const peerVerdicts = (
   peers: readonly PeerState<string>[],
-  { monitored }: CacheState,
+  { monitored }: CacheView,
 ): MonitorVerdict[] =>
   peers.flatMap(({ name, answer, error }) => {
     const opinion = answer.caches.get(monitored.name);
@@ -320,7 +320,7 @@ const pollerDetail = ({ last, spanMs, goodDurationMs, serviceMs, goodPolls }: Po
   goodPolls,
 });
 
-function interfaceDetail(networkInterface: NetworkInterface, state: CacheState, values: CacheValues) {
+function interfaceDetail(networkInterface: NetworkInterface, state: CacheView, values: CacheValues) {
   const { name, monitor, maxBandwidth, addresses } = networkInterface;
   const { vitals } = state.polls.health;
   const speedKbps = vitals === null ? 0 : (interfaceVitals(vitals, name)?.maxKbps ?? 0);

@@ -1,15 +1,15 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
 import type { Since } from '../../api/shared-schemas.ts';
 import type { DeliveryService } from '../../api/web-ui-routes.ts';
-import type { CacheState } from '../../health/cache-state.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
 import { arrayParts } from '../http/pieces.ts';
 
 export interface ServiceTableSource {
   readonly ids: readonly DeliveryServiceId[];
-  readonly caches: readonly CacheState[];
-  readonly isCacheAvailable: (state: CacheState) => boolean;
-  readonly isCacheUnconfirmed?: (state: CacheState) => boolean;
+  readonly caches: readonly CacheView[];
+  readonly isCacheAvailable: (state: CacheView) => boolean;
+  readonly isCacheUnconfirmed?: (state: CacheView) => boolean;
   readonly isAvailable: (id: DeliveryServiceId) => boolean;
   /** Returns the time since which routers get this state, or null if it is not known yet. */
   readonly sinceOf?: (id: DeliveryServiceId) => Since | null;

@@ -3,7 +3,7 @@
 import type { NetworkInterface, Profile, Threshold } from '../../../common/snapshot/monitoring.ts';
 import type { Limit } from '../../api/shared-schemas.ts';
 import type { Substitute } from '../../fleet/values/cache-values.ts';
-import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
 import { whyErrorsAreUncounted } from '../../health/error-window.ts';
 import {
   checkedStat,
@@ -14,6 +14,7 @@ import {
   violation,
 } from '../../health/thresholds.ts';
 import { interfaceVitals, type Vitals } from '../../health/vitals.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import type { Outlier } from '../../peers/error-outliers.ts';
 import { currentVitals, soleInterfaceKbps } from '../cache-statuses.ts';
 
@@ -35,7 +36,7 @@ const notChecked = (note: string): Reading => ({ result: 'not-checked', note });
 const POLLED_ELSEWHERE = unknown('this monitor does not poll the cache');
 
 /** Returns the thresholds of the cache's profile, the `maxBandwidth` of its interfaces, and its limit on 5xx. */
-export function limitsOf(state: CacheState, context: LimitContext): readonly Limit[] {
+export function limitsOf(state: CacheView, context: LimitContext): readonly Limit[] {
   const { server, protection, status } = state.monitored;
   const limits = (context.profile?.thresholds ?? []).map((threshold) =>
     compare('threshold', threshold, readStatistic(threshold.stat, state, context)),
@@ -79,7 +80,7 @@ function compare(kind: Limit['kind'], threshold: Threshold, reading: Reading): L
 
 function readStatistic(
   stat: string,
-  state: CacheState,
+  state: CacheView,
   { profile, statPolling, substitute }: LimitContext,
 ): Reading {
   const { monitoredInterfaces, computedThresholds } = state.monitored;
@@ -120,7 +121,7 @@ const measuredBy = ({ monitor }: Substitute, value: number | null): Reading =>
     ? unknown(`${monitor} reaches the cache, but does not report this value`)
     : { value, note: `measured by ${monitor}` };
 
-function readPayload(stat: string, { polls }: CacheState, profile: Profile | null): Reading {
+function readPayload(stat: string, { polls }: CacheView, profile: Profile | null): Reading {
   const value = polls.rawValues?.get(stat);
   if (polls.lacksStatPolls) return notChecked('stat polls fail');
   // A violation stays in force for a few failed polls.
@@ -133,7 +134,7 @@ function readPayload(stat: string, { polls }: CacheState, profile: Profile | nul
 
 function readInterface(
   networkInterface: NetworkInterface,
-  state: CacheState,
+  state: CacheView,
   { substitute }: LimitContext,
 ): Reading {
   const { name, monitor } = networkInterface;
@@ -147,14 +148,14 @@ function readInterface(
   );
 }
 
-function fromVitals(state: CacheState, read: (vitals: Vitals) => Reading): Reading {
+function fromVitals(state: CacheView, read: (vitals: Vitals) => Reading): Reading {
   const vitals = currentVitals(state);
   if (vitals !== null) return read(vitals);
   if (state.phase === 'unpollable') return unknown('the cache cannot be polled');
   return unknown(state.polls.health.last?.error ? 'the last poll failed' : 'not polled yet');
 }
 
-function readErrorPercent(state: CacheState, { profile, statPolling, outlier }: LimitContext): Reading {
+function readErrorPercent(state: CacheView, { profile, statPolling, outlier }: LimitContext): Reading {
   const share = outlier?.share ?? state.errorShare;
   if (share !== null) return 100 * share;
   const isLocal = isPolledLocally(state);

@@ -4,8 +4,8 @@ import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { withoutCredentials } from '../../../common/url-credentials.ts';
 import type { Overview, Usage } from '../../api/web-ui-routes.ts';
 import { cdnFileName, type Settings } from '../../config/settings.ts';
-import type { CacheState } from '../../health/cache-state.ts';
 import type { Routers } from '../../history/router-activity.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { failedPolls } from '../failed-polls.ts';
 import { type Identity, versionText } from '../identity.ts';
 import type { MarksOf } from '../protection-marks.ts';
@@ -36,12 +36,12 @@ export interface OverviewSource {
 
 /** The input of the part of the overview that needs all caches. */
 export interface CountedCaches {
-  readonly caches: readonly CacheState[];
-  readonly isAvailable: (state: CacheState) => boolean;
+  readonly caches: readonly CacheView[];
+  readonly isAvailable: (state: CacheView) => boolean;
   /** Returns true if this monitor and its peers disagree about a cache. */
-  readonly isDisputed: (state: CacheState) => boolean;
+  readonly isDisputed: (state: CacheView) => boolean;
   /** As in `CacheTableSource`. */
-  readonly isUnconfirmed?: (state: CacheState) => boolean;
+  readonly isUnconfirmed?: (state: CacheView) => boolean;
   readonly marksOf: MarksOf;
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
@@ -146,5 +146,5 @@ export function countCaches(source: CountedCaches) {
 }
 
 /** Returns the local time of the last poll or received verdict, or 0 if there was none. */
-const lastResultOf = ({ source, polls: { health } }: CacheState): number =>
+const lastResultOf = ({ source, polls: { health } }: CacheView): number =>
   Math.max(source?.kind === 'received' ? source.receivedMs : 0, health.last?.endMs ?? 0);

@@ -4,8 +4,9 @@ import { cacheName } from '../../../common/ids.ts';
 import type { Limit } from '../../api/shared-schemas.ts';
 import type { PollerDetails } from '../../fleet/values/details-format.ts';
 import type { Poller } from '../../fleet/values/values-format.ts';
-import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
 import { explain } from '../../health/explain.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import { localCause, localStatusText } from '../cache-statuses.ts';
 import { shownValues, substituteOf } from '../cache-values.ts';
 import { marksOf } from '../protection-marks.ts';
@@ -13,7 +14,7 @@ import type { Served } from '../served.ts';
 import { type FromPoller, measuredDetail, NOT_FORWARDED, peerVerdicts } from './caches.ts';
 import { limitsOf } from './limits.ts';
 
-export const limitsOfCache = (served: Served, state: CacheState): readonly Limit[] =>
+export const limitsOfCache = (served: Served, state: CacheView): readonly Limit[] =>
   limitsOf(state, {
     profile: served.snapshot()?.monitoring.profiles.get(state.monitored.server.profile) ?? null,
     statPolling: served.settings().monitor.statPolling,
@@ -22,7 +23,7 @@ export const limitsOfCache = (served: Served, state: CacheState): readonly Limit
   });
 
 /** Returns the details of a cache that this monitor polls, for another monitor. */
-export function ownDetails(served: Served, state: CacheState, self: Poller): PollerDetails {
+export function ownDetails(served: Served, state: CacheView, self: Poller): PollerDetails {
   const { verdict, monitored } = state;
   const own = {
     name: self.monitor,
@@ -41,8 +42,8 @@ export function ownDetails(served: Served, state: CacheState, self: Poller): Pol
 }
 
 /** Fetches the details of a cache if another monitor polls it. */
-export async function fromPoller({ groups, states }: Served, name = ''): Promise<FromPoller> {
-  const state = states.get(cacheName(name));
+export async function fromPoller({ groups, views }: Served, name = ''): Promise<FromPoller> {
+  const state = views.get(cacheName(name));
   if (groups === null || state === undefined || state.phase === 'online' || isPolledLocally(state))
     return NOT_FORWARDED;
   const { values } = groups;

@@ -1,7 +1,7 @@
 import { cacheName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { ReachMatrix } from '../../api/map-routes.ts';
-import { type CacheState, upFromOf } from '../../health/cache-state.ts';
+import { type CacheView, upFromOf } from '../../peers/cache-view.ts';
 import { isFamilyDown } from '../../peers/lost-family.ts';
 import { CACHE_FILTERS, hasFilter } from '../cache-filter.ts';
 import { shownValues, watchingValues } from '../cache-values.ts';
@@ -41,11 +41,13 @@ const NO_REACH: ReachMatrix = { cachegroups: [], groups: [] };
  * gate.
  */
 export function webUiRoutes(served: Served, values: SharedValues): readonly Route[] {
-  const { identity, states, combined, statistics, cdnHistory } = served;
+  const { identity, states, views, combined, statistics, cdnHistory } = served;
   const { isAvailable } = values;
   const boot = `p${identity.startedMs.toString(36)}`;
-  const isDisputed = (state: CacheState): boolean =>
-    combined.get(state.monitored.name)?.isDisputed === true || upFromOf(state) !== null;
+  const isDisputed = (state: CacheView): boolean =>
+    combined.get(state.monitored.name)?.isDisputed === true ||
+    served.groups?.isDisputed(state.monitored.name) === true ||
+    upFromOf(state) !== null;
   const marks: MarksOf = (state) => marksOf(served, state);
   const throttle = new TableThrottle();
   const version = (): number => {
@@ -53,13 +55,13 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       states.verdictRevision + combined.revision + served.events.revision + cdnHistory.log.revision;
     // A refusal makes caches unconfirmed without a new verdict.
     const revision = 2 * verdicts + Number(refusalOf(served) !== null);
-    return throttle.advance(states.sorted.length, revision, performance.now());
+    return throttle.advance(views.sorted.length, revision, performance.now());
   };
   /** Caches a body until `revision` changes. */
   const cached = (revision: () => number, build: BodySource['build']): CachedResponse =>
     new CachedResponse({ urgent: revision, revision, build, settleMs: () => 0, boot });
   const tableSource = (): CacheTableSource => ({
-    caches: states.configured,
+    caches: views.configured,
     isAvailable,
     isDisputed,
     marksOf: marks,
@@ -70,14 +72,14 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       return FAMILIES.find((family) => isFamilyDown(cache, family, protocol)) ?? null;
     },
     ...troublesOf(served, isAvailable),
-    peerCauseOf: ({ monitored: { name } }) => {
-      const verdict = combined.get(name)?.served;
-      return verdict?.cause.kind === 'overruled' ? verdict.cause : null;
+    peerCauseOf: ({ monitored, verdict }) => {
+      const cache = combined.get(monitored.name);
+      return verdict?.isAvailable && cache?.isAvailable === false ? (cache.served?.cause ?? null) : null;
     },
   });
   /** Avoids a search through all caches. OFFLINE ones have no state to look up. */
   const detailSource = (query: Query): CacheDetailSource => {
-    const found = states.get(cacheName(query.get('name')?.[0] ?? ''));
+    const found = views.get(cacheName(query.get('name')?.[0] ?? ''));
     return {
       ...tableSource(),
       ...(found && { caches: [found] }),
@@ -90,7 +92,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     encodeInSlices(
       serviceTableParts({
         ids: combined.deliveryServices.sorted,
-        caches: states.sorted,
+        caches: views.sorted,
         isCacheAvailable: isAvailable,
         isCacheUnconfirmed: troublesOf(served, isAvailable).isUnconfirmed,
         isAvailable: (id) => combined.deliveryServices.isAvailable(id),
@@ -101,12 +103,12 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
   );
   const index = cached(
     () => states.pollersRevision,
-    () => encodeInSlices(cacheIndexParts(states.configured)),
+    () => encodeInSlices(cacheIndexParts(views.configured)),
   );
   const count = (): CacheCounts =>
     countCaches({
       ...tableSource(),
-      caches: states.sorted,
+      caches: views.sorted,
       isDisputed,
       bandwidthKbps: Number(values.bandwidthKbps()),
       capacityKbps: values.capacityKbps(),

@@ -3,10 +3,11 @@ import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
 import { cacheTableFields } from '../../api/cache-routes.ts';
 import { ownValues } from '../../fleet/values/cache-values.ts';
-import type { CacheState } from '../../health/cache-state.ts';
 import { parseStatusText } from '../../health/parse-status-text.ts';
+import type { CacheView } from '../../peers/cache-view.ts';
 import {
   cacheServer,
+  groupStatesOf,
   networkInterface,
   profile,
   recordError,
@@ -41,7 +42,7 @@ const parts = {
 
 /** edge-1 is up and sends 8,000 kbps, edge-2 has failed, edge-5 was not polled yet. */
 function sixCaches() {
-  const states = statesOf(parts);
+  const states = groupStatesOf(parts);
   for (const name of ['edge-1', 'edge-2', 'edge-4']) {
     recordGood(states, name, T);
     recordGood(states, name, T + 2000, 2_000_000n);
@@ -50,13 +51,13 @@ function sixCaches() {
   return states;
 }
 
-const isAvailable = ({ verdict }: CacheState): boolean => verdict?.isAvailable ?? false;
+const isAvailable = ({ verdict }: CacheView): boolean => verdict?.isAvailable ?? false;
 /** The input of the tables, except the caches. */
 const seen = {
   isAvailable,
   marksOf: () => NO_MARKS,
   sinceOf: () => ({ timeMs: T, isLonger: true }),
-  valuesOf: (one: CacheState) => ({ ...ownValues(one), ...(one.phase === 'remote' && { kbps: 16_000 }) }),
+  valuesOf: (one: CacheView) => ({ ...ownValues(one), ...(one.phase === 'remote' && { kbps: 16_000 }) }),
 };
 const read = ({ body }: Reply) => JSON.parse(String(body));
 const serviceTable = (source: ServiceTableSource): string => [...serviceTableParts(source)].join('');

@@ -3,7 +3,7 @@
 import { monotonicNow } from '../../../common/time.ts';
 import type { ReachMatrix } from '../../api/map-routes.ts';
 import type { Since } from '../../api/shared-schemas.ts';
-import { type CacheState, upFromOf } from '../../health/cache-state.ts';
+import { type CacheView, upFromOf } from '../../peers/cache-view.ts';
 import { refusalOf } from '../refusal.ts';
 import type { Served } from '../served.ts';
 
@@ -11,14 +11,14 @@ const sinceTime = (timeMs: number | null | undefined): Since | null =>
   timeMs == null ? null : { timeMs, isLonger: false };
 
 /** Returns the members of `CacheTableSource` about trouble. They hold for one table. */
-export function troublesOf(served: Served, isAvailable: (state: CacheState) => boolean) {
+export function troublesOf(served: Served, isAvailable: (state: CacheView) => boolean) {
   const { groups, cdnHistory, outliers } = served;
   const isRefusing = refusalOf(served) !== null;
   const refusedSince = isRefusing ? refusalSince(served) : null;
-  const isLastState = ({ monitored }: CacheState): boolean => groups?.isUnknown(monitored.name) ?? false;
+  const isLastState = ({ monitored }: CacheView): boolean => groups?.isUnknown(monitored.name) ?? false;
   return {
-    isUnconfirmed: (state: CacheState): boolean => isLastState(state) || (isRefusing && isAvailable(state)),
-    troubleSinceOf: (state: CacheState, isUnconfirmed: boolean): Since | null => {
+    isUnconfirmed: (state: CacheView): boolean => isLastState(state) || (isRefusing && isAvailable(state)),
+    troubleSinceOf: (state: CacheView, isUnconfirmed: boolean): Since | null => {
       const { name } = state.monitored;
       if (isUnconfirmed) return isLastState(state) ? sinceTime(state.lastPollMs) : refusedSince;
       const kept = cdnHistory.keptSince(name);
@@ -39,12 +39,12 @@ function refusalSince({ cdnHistory, monitorName }: Served): Since | null {
 }
 
 /** Returns the other groups, or the peers, that find no working cache. It is empty if one of them does. */
-export function othersFailing({ groups, peering, states }: Served): readonly string[] {
+export function othersFailing({ groups, peering, views }: Served): readonly string[] {
   if (groups !== null) return failingGroups(groups.reachMatrix(), groups.values.self?.group);
   const peers = peering.states.sorted.filter(({ isAvailable }) => isAvailable);
-  const worksForPeer = ({ monitored: { name, status } }: CacheState): boolean =>
+  const worksForPeer = ({ monitored: { name, status } }: CacheView): boolean =>
     status === 'REPORTED' && peers.some(({ answer }) => answer.caches.get(name)?.isAvailable);
-  return states.sorted.some(worksForPeer) ? [] : peers.map(({ name }) => name);
+  return views.sorted.some(worksForPeer) ? [] : peers.map(({ name }) => name);
 }
 
 export function failingGroups({ groups }: ReachMatrix, own: string | undefined): readonly string[] {

@@ -7,11 +7,12 @@ import {
 } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/snapshot/monitoring.ts';
 import { counters } from '../../api/shared-schemas.ts';
-import type { CacheState } from '../../health/cache-state.ts';
+import { NO_OTHERS } from '../../health/cache-inputs.ts';
 import { NO_CAUSE } from '../../health/cause.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { TrackedCache } from '../../health/tracked-cache.ts';
 import type { InterfaceCounters, Sample } from '../../parse/sample.ts';
+import { CacheView } from '../../peers/cache-view.ts';
 import type { ServiceConfig } from '../service-statistics.ts';
 import { COUNTS_PER_SERVICE, type TrafficCounters } from '../traffic-counters.ts';
 
@@ -84,9 +85,10 @@ export function monitoredWith({
   return monitored;
 }
 
-export function stateWith(monitored: MonitoredCache, isAvailable: boolean): CacheState {
+export function stateWith(monitored: MonitoredCache, isAvailable: boolean): CacheView {
   const verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause: NO_CAUSE };
-  return Object.assign(new TrackedCache(monitored), { verdict });
+  const rules = { protocol: 'both', gatedBy: 'stat', others: NO_OTHERS } as const;
+  return new CacheView(Object.assign(new TrackedCache(monitored, rules), { own: verdict }));
 }
 
 export function serviceWith(xmlId: string, parts: Partial<ServiceConfig> = {}): ServiceConfig {

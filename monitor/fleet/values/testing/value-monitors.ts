@@ -4,6 +4,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { AssignmentDocument } from '../../../../common/assignment/document.ts';
 import { type CacheName, cdnName, groupName, monitorName } from '../../../../common/ids.ts';
 import { type CacheState, isPolledLocally } from '../../../health/cache-state.ts';
+import type { CacheView } from '../../../peers/cache-view.ts';
 import { valuesRoutes } from '../../../serve/fleet/values-routes.ts';
 import { createDataApp } from '../../../serve/http/app.ts';
 import { RequestCounters } from '../../../serve/http/request-counters.ts';
@@ -124,6 +125,7 @@ export class ValueMonitors {
         },
         get: (cache) => states.get(cache),
       },
+      views: { get: (cache) => states.get(cache) as unknown as CacheView },
       cachesWithOpinions: () => states.keys(),
       opinionsOf: (cache) => {
         const values = this.opinions.get(`${self} ${cache}`);

@@ -101,11 +101,8 @@ export class ScriptedFleet implements Script {
         notifyPeers: () => {
           for (const other of others()) this.#askEarly(other, monitor);
         },
-        groups: {
-          pollEarly: (groups?: ReadonlySet<GroupName>) => {
-            for (const other of others())
-              if (groups?.has(other.group) ?? true) this.#askEarly(monitor, other);
-          },
+        pollEarly: (groups?: ReadonlySet<GroupName>) => {
+          for (const other of others()) if (groups?.has(other.group) ?? true) this.#askEarly(monitor, other);
         },
       },
     );
@@ -119,7 +116,7 @@ export class ScriptedFleet implements Script {
     );
     this.#every(INTERVAL_MS, offsetMs, () => {
       for (const other of does.ask ? others() : []) this.fetchReport(monitor, other);
-      const own = states.polledLocally;
+      const own = states.tracked.polledLocally;
       for (const [index, { monitored }] of own.entries())
         this.after((index * INTERVAL_MS) / own.length, () => does.poll && monitor.poll(monitored.name));
     });

@@ -5,16 +5,16 @@ import { LocalPolls } from '../../../health/local-polls.ts';
 import type { ParsedPoll } from '../../../health/parsed-poll.ts';
 import { lacksResponse, type Response } from '../../../health/response.ts';
 import { statusText } from '../../../health/status-text.ts';
-import { StatesWithoutPeers } from '../../../testing/configs.ts';
 import { type OpenVerdicts, RecordedMachine } from '../../../testing/group-verdicts.ts';
+import { TestStates } from '../../../testing/test-states.ts';
 import { OlderMonitors } from '../../compat/older-monitors.ts';
 import type { Plan } from '../../plans/plan.ts';
 import { ReportExchange } from '../../reports/report-exchange.ts';
-import { type Actors, VerdictLoop } from '../../verdict-loop.ts';
+import type { Actors } from '../../verdict-loop.ts';
 import type { Effect } from '../messages.ts';
 import { REPLIES, type Request, type Script } from './script.ts';
 
-export type Gossip = Pick<Actors, 'notifyPeers' | 'groups'>;
+export type Gossip = Pick<Actors['groups'], 'pollEarly'> & { readonly notifyPeers: () => void };
 
 const ignore = (): void => {};
 
@@ -22,7 +22,7 @@ const ignore = (): void => {};
 export class ScriptedMonitor {
   readonly name: MonitorName;
   readonly group: GroupName;
-  readonly states = new StatesWithoutPeers();
+  readonly states: TestStates;
   readonly verdicts: OpenVerdicts;
   readonly reports: ReportExchange;
   readonly older: OlderMonitors;
@@ -42,9 +42,9 @@ export class ScriptedMonitor {
     this.group = group;
     this.#script = script;
     this.#machine = new RecordedMachine(name);
-    const { states, stalls } = this;
+    const { stalls } = this;
     const actors: Actors = {
-      ...gossip,
+      groups: { pollEarly: gossip.pollEarly, hasAsked: true },
       polling: {
         pollSoon: (cache, family) => script.after(1, () => this.does.poll && this.poll(cache, family)),
       },
@@ -54,24 +54,18 @@ export class ScriptedMonitor {
       onFault: assert.ifError,
     };
     const now = (): number => script.nowMs;
-    const verdicts = new VerdictLoop({
-      machine: this.#machine,
-      rule: states.rule,
-      isShared: true,
-      states,
-      stalls,
-      findActors: () => actors,
-      now,
-      wallNow: now,
-    });
-    states.decider = verdicts;
-    this.verdicts = verdicts as OpenVerdicts;
+    const { notifyPeers } = gossip;
+    const loop = { machine: this.#machine, isShared: true, stalls, findActors: () => actors, notifyPeers };
+    const states = new TestStates({ ...loop, now, wallNow: now });
+    const verdicts = states.decider as OpenVerdicts;
+    this.states = states;
+    this.verdicts = verdicts;
     this.older = new OlderMonitors({ verdicts, now });
     this.reports = new ReportExchange({
       key: name,
       verdicts,
       older: this.older,
-      states,
+      states: states.tracked,
       combined: states.combined,
       onStatuses: ignore,
     });
@@ -83,7 +77,7 @@ export class ScriptedMonitor {
       ({ server }) => verdicts.config.owners.get(server.cachegroup)?.includes(this.group) !== true,
     );
     const polledElsewhere = new Set(others.map(({ name }) => name));
-    this.states.apply({ ...caches.health, isShared: true, polledElsewhere, newNames }, this.#script.nowMs);
+    this.states.apply({ ...caches.health, polledElsewhere, newNames }, this.#script.nowMs);
     this.verdicts.configure(verdicts, newNames);
   }
 
@@ -105,8 +99,7 @@ export class ScriptedMonitor {
     const onRetry = (): void => this.verdicts.retried(cacheName(cache), family);
     this.#send({ cache: cacheName(cache), family, kind: 'scheduled' }, onRetry, (poll, response) => {
       this.#running.delete(cache);
-      this.states.record(poll);
-      this.verdicts.polled(poll, response);
+      this.states.record(poll, response);
     });
   }
 

@@ -1,5 +1,6 @@
 import { someNames } from '../../common/message-text.ts';
-import type { CacheStates } from './cache-states.ts';
+import { needsMorePolls } from '../health/cache-state.ts';
+import type { Decider } from './decider.ts';
 
 /** The maximum number of caches listed in a reason, which keeps the log line readable. */
 const MAX_NAMES = 10;
@@ -16,7 +17,7 @@ const SCOPES: readonly GateScope[] = ['local', 'all'];
  * for each other forever.
  */
 export class ReadinessGate {
-  readonly #states: CacheStates;
+  readonly #views: Decider['views'];
   readonly #pendingReason: () => string | null;
   readonly #isolationReason: () => string | null;
   readonly #onOpen: () => void;
@@ -27,12 +28,12 @@ export class ReadinessGate {
    * @param isolationReason returns why the verdicts are too old to serve, or null
    */
   constructor(
-    states: CacheStates,
+    views: Decider['views'],
     pendingReason: () => string | null,
     isolationReason: () => string | null = () => null,
     onOpen: () => void = () => {},
   ) {
-    this.#states = states;
+    this.#views = views;
     this.#pendingReason = pendingReason;
     this.#isolationReason = isolationReason;
     this.#onOpen = onOpen;
@@ -54,16 +55,20 @@ export class ReadinessGate {
       const pending = this.#pending(scope);
       return pending === null ? this.#isolationReason() : `service still starting, ${pending}`;
     }
-    if (!this.#states.isConfigured) return 'service still starting, no snapshot yet';
+    if (!this.#views.states.isConfigured) return 'service still starting, no snapshot yet';
     const isolated = this.#isolationReason();
     if (isolated !== null) return isolated;
-    const names =
-      scope === 'all' ? this.#states.unknown(MAX_NAMES + 1) : this.#states.unpolled(MAX_NAMES + 1);
+    const names = this.#views.sorted
+      .values()
+      .filter((view) => (scope === 'all' ? !view.isKnown : needsMorePolls(view)))
+      .take(MAX_NAMES + 1)
+      .map(({ monitored }) => monitored.name)
+      .toArray();
     return `service still starting, some caches unpolled: ${someNames(names, MAX_NAMES, ' and more')}`;
   }
 
   #isComplete(scope: GateScope): boolean {
-    return scope === 'all' ? this.#states.isComplete : this.#states.isLocalComplete;
+    return scope === 'all' ? this.#views.isComplete : this.#views.states.isLocalComplete;
   }
 
   #pending(scope: GateScope): string | null {

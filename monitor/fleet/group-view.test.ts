@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { hasOwnVerdict, isPolledLocally } from './cache-state.ts';
-import type { HealthConfig } from './cache-states.ts';
-import type { MonitoredCache } from './monitored-cache.ts';
-import { parseStatusText } from './parse-status-text.ts';
-import { NO_PROTECTION } from './protection.ts';
-import { statusText } from './status-text.ts';
-import { configOf, failedPoll, goodPoll, monitoredCache } from './testing/builders.ts';
-import { WatchedStates } from './testing/watched-states.ts';
-import type { Verdict } from './verdict.ts';
+import { hasOwnVerdict, isPolledLocally } from '../health/cache-state.ts';
+import type { HealthConfig } from '../health/cache-states.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { parseStatusText } from '../health/parse-status-text.ts';
+import { NO_PROTECTION } from '../health/protection.ts';
+import { statusText } from '../health/status-text.ts';
+import { configOf, failedPoll, goodPoll, monitoredCache } from '../health/testing/builders.ts';
+import { WatchedStates } from '../health/testing/watched-states.ts';
+import type { Verdict } from '../health/verdict.ts';
 
 const edge1 = cacheName('edge-1');
 const up: Verdict = {
@@ -26,13 +26,11 @@ const full: Verdict = {
   cause: parseStatusText('REPORTED - available; eth0: maximum bandwidth exceeded'),
 };
 
-const elsewhere = (changes: Partial<Omit<MonitoredCache, 'name'>> = {}): HealthConfig => ({
-  ...configOf([monitoredCache(changes)], { polledElsewhere: new Set([edge1]) }),
-  isShared: true,
-});
+const elsewhere = (changes: Partial<Omit<MonitoredCache, 'name'>> = {}): HealthConfig =>
+  configOf([monitoredCache(changes)], { polledElsewhere: new Set([edge1]) });
 
 function states(config: HealthConfig): WatchedStates {
-  const watched = new WatchedStates();
+  const watched = new WatchedStates('scripted');
   watched.apply(config, 0);
   return watched;
 }
@@ -48,19 +46,19 @@ describe('a cache that another monitor polls', () => {
     const { verdict, lastPollMs, source } = watched.of();
     const isLocal = isPolledLocally(watched.of());
     assert.deepEqual({ verdict, lastPollMs, isLocal }, { verdict: up, lastPollMs: 8000, isLocal: false });
-    assert.deepEqual(source, { kind: 'received', from: 'tm-far', receivedMs: 9000 });
+    assert.partialDeepStrictEqual(source, { kind: 'received', from: 'tm-far', receivedMs: 9000 });
     assert.equal(watched.isComplete, true);
-    assert.deepEqual(watched.polledLocally, []);
+    assert.deepEqual(watched.tracked.polledLocally, []);
   });
 
   it('keeps the same verdict object while only times change', () => {
     const watched = states(elsewhere());
     receive(watched);
     const { verdict } = watched.of();
-    const { verdictRevision } = watched;
+    const { revision } = watched.combined;
     receive(watched, { ...up }, 10_000);
     assert.equal(watched.of().verdict, verdict);
-    assert.equal(watched.verdictRevision, verdictRevision);
+    assert.equal(watched.combined.revision, revision);
   });
 
   it('is down if Traffic Ops says so here, even if the other monitor does not know that yet', () => {
@@ -116,7 +114,7 @@ describe('a cache in a handover', () => {
         watched.record(poll());
         assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['up 4', isEnough]);
       }
-      assert.equal(watched.of().firstHand?.isAvailable, poll === goodPoll);
+      assert.equal(watched.of().state.own?.isAvailable, poll === goodPoll);
     });
   }
 
@@ -128,13 +126,13 @@ describe('a cache in a handover', () => {
     watched.record(goodPoll());
     receive(watched, full);
     assert.deepEqual(
-      [watched.flags(), watched.of().source?.kind, watched.of().decided],
+      [watched.flags(), watched.of().source?.kind, watched.combined.get(edge1)?.decided],
       ['up 4', 'poll', full],
     );
   });
 
   it('keeps the gate closed until there is a decision', () => {
-    const watched = states({ ...configOf([monitoredCache()]), isShared: true });
+    const watched = states(configOf([monitoredCache()]));
     for (let polls = 0; polls < 2; polls++) watched.record(failedPoll());
     assert.deepEqual([watched.isLocalComplete, watched.isComplete], [true, false]);
     receive(watched);
@@ -146,7 +144,7 @@ describe('a cache in a handover', () => {
     for (let polls = 0; polls < 2; polls++) watched.record(goodPoll());
     watched.setPolledElsewhere(new Set([edge1]));
     watched.record(failedPoll());
-    assert.deepEqual([watched.flags(), watched.of().firstHand, watched.isComplete], ['up 4', null, true]);
+    assert.deepEqual([watched.flags(), watched.of().state.own, watched.isComplete], ['up 4', null, true]);
     watched.setPolledElsewhere(new Set());
     watched.record(goodPoll());
     assert.equal(hasOwnVerdict(watched.of()), false);
@@ -190,14 +188,14 @@ describe('a starting monitor that learns of a hold between its polls of both IP 
   ] as const) {
     it(`has no verdict of its own until it has polled ${first} again`, () => {
       const protection = { ...NO_PROTECTION, maxHoldMs: 600_000 };
-      const watched = states({ ...configOf([monitoredCache({ protection })]), isShared: true });
+      const watched = states(configOf([monitoredCache({ protection })]));
       watched.record(goodPoll({ family: first, endMs: 1000 }));
-      watched.adoptHold(edge1, { errors: null, count: 3, firstMs: 0, untilMs: 60_000 });
+      watched.tracked.adoptHold(edge1, { errors: null, count: 3, firstMs: 0, untilMs: 60_000 });
       watched.record(goodPoll({ family: second, endMs: 2000 }));
       assert.equal(hasOwnVerdict(watched.of()), false);
       watched.record(goodPoll({ family: first, endMs: 3000 }));
       assert.equal(hasOwnVerdict(watched.of()), true);
-      const { ipv4Available, ipv6Available } = watched.of().firstHand ?? up;
+      const { ipv4Available, ipv6Available } = watched.of().state.own ?? up;
       assert.deepEqual([ipv4Available, ipv6Available], [false, false]);
     });
   }

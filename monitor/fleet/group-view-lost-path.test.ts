@@ -2,19 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import { HEALTHY } from '../health/cause.ts';
+import type { ParsedPoll } from '../health/parsed-poll.ts';
+import { statusText } from '../health/status-text.ts';
+import { DOWN, judge } from '../health/verdict.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
-import {
-  cacheServer,
-  networkInterface,
-  profile,
-  StatesWithoutPeers,
-  sample,
-  snapshotOf,
-} from '../testing/configs.ts';
-import { HEALTHY } from './cause.ts';
-import type { ParsedPoll } from './parsed-poll.ts';
-import { statusText } from './status-text.ts';
-import { DOWN, judge } from './verdict.ts';
+import { cacheServer, networkInterface, profile, sample, snapshotOf } from '../testing/configs.ts';
+import { TestStates } from '../testing/test-states.ts';
 
 const edge1 = cacheName('edge-1');
 const both = cacheServer('edge-1', { interfaces: [networkInterface(['192.0.2.1', '2001:db8::1'])] });
@@ -26,12 +20,12 @@ const refused = { kind: 'error', reason: 'refused' } as const;
 
 /** Sets up a cache that is available over both families. */
 function availableCache(profiles = [profile()]) {
-  const states = new StatesWithoutPeers();
+  const states = new TestStates('scripted');
   const { health } = planHealth(snapshotOf({ caches: [both], profiles }), {
     cachePollingProtocol: 'both',
     statPolling: false,
   });
-  states.apply({ ...health, isShared: true }, 0);
+  states.apply(health, 0);
   const poll = (changes: Partial<ParsedPoll>): boolean =>
     states.record({
       ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 5 },
@@ -41,11 +35,11 @@ function availableCache(profiles = [profile()]) {
   poll({});
   poll({ family: 'ipv6' });
   const state = states.get(edge1) ?? assert.fail();
-  states.receive(edge1, { ...FROM_AMER, verdict: state.firstHand ?? DOWN });
+  states.receive(edge1, { ...FROM_AMER, verdict: state.state.own ?? DOWN });
   const settle = (): boolean =>
     states.receive(edge1, {
       verdict: judge(state.monitored, 'ipv4', { ...refused, second }, state.verdict, 'both'),
-      replacesOwn: { family: 'ipv4', upFrom: { ipv4: second.upFrom, ipv6: null } },
+      upFrom: { ipv4: second.upFrom, ipv6: null },
       ...FROM_AMER,
     });
   return { states, state, poll, settle };
@@ -80,7 +74,7 @@ describe('a cache whose path over IPv4 is lost', () => {
     poll({});
     assert.deepEqual(upFrom(), { ipv4: 'amer', ipv6: null });
     assert.equal(
-      states.receive(edge1, { ...FROM_AMER, verdict: states.get(edge1)?.firstHand ?? DOWN }),
+      states.receive(edge1, { ...FROM_AMER, verdict: states.get(edge1)?.state.own ?? DOWN }),
       true,
     );
     assert.deepEqual(upFrom(), { ipv4: null, ipv6: null });
@@ -107,7 +101,7 @@ describe('a slow answer', () => {
     if (!isUp) states.receive(edge1, { ...FROM_AMER, verdict: DOWN });
     for (const [family, durationMs] of polls)
       poll(durationMs === null ? { family, outcome: refused } : { family, durationMs });
-    return state.firstHand?.ipv4Available;
+    return state.state.own?.ipv4Available;
   }
   const [fails, slow] = [
     ['ipv4', null],

@@ -1,16 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { CacheStates } from './cache-states.ts';
+import { configOf, failedPoll, monitoredCache } from '../health/testing/builders.ts';
+import { TestStates } from '../testing/test-states.ts';
 import { ReadinessGate } from './readiness-gate.ts';
-import { configOf, failedPoll, monitoredCache } from './testing/builders.ts';
 
-function gated(lost: () => string | null = () => null): { states: CacheStates; gate: ReadinessGate } {
-  const states = new CacheStates(
-    () => {},
-    () => {},
-  );
-  return { states, gate: new ReadinessGate(states, () => null, lost) };
+function gated(lost: () => string | null = () => null): { states: TestStates; gate: ReadinessGate } {
+  const states = new TestStates();
+  return { states, gate: new ReadinessGate(states.views, () => null, lost) };
 }
 
 const named = (count: number) =>
@@ -34,7 +31,7 @@ describe('the readiness gate', () => {
   it('waits for other missing data too, but only until it opens', () => {
     const { states } = gated();
     let awaited: string | null = 'some peers not asked yet: tm-b';
-    const gate = new ReadinessGate(states, () => awaited);
+    const gate = new ReadinessGate(states.views, () => awaited);
     states.apply(configOf([]), 0);
     assert.equal(gate.notReadyReason(), 'service still starting, some peers not asked yet: tm-b');
     awaited = null;
@@ -64,15 +61,16 @@ describe('the readiness gate', () => {
   });
 
   it('announces each scope once, when its last cache gets a verdict, and never because it is asked', (t) => {
-    const ignore = (): void => {};
     const onOpen = t.mock.fn();
-    const states = new CacheStates(ignore, ignore, () => gate.update());
-    const gate: ReadinessGate = new ReadinessGate(states, () => null, undefined, onOpen);
+    const states = new TestStates();
+    const gate: ReadinessGate = new ReadinessGate(states.views, () => null, undefined, onOpen);
     states.apply(configOf([]), 0);
     assert.deepEqual([gate.notReadyReason(), onOpen.mock.callCount()], [null, 0]);
     states.apply(configOf([monitoredCache()]), 0);
     states.record(failedPoll());
-    states.record(failedPoll());
+    states.record(failedPoll({ family: 'ipv6' }));
+    gate.update();
+    gate.update();
     assert.equal(onOpen.mock.callCount(), 2);
   });
 
