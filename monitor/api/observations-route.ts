@@ -25,9 +25,6 @@ import {
 } from './shapes.ts';
 import { cause, family, stay } from './shared-schemas.ts';
 
-/** More would not fit into the request line that proxies allow. */
-export const MAX_OPINION_REQUESTS = 100;
-
 export const MAX_KNOWN_RUNS = 32;
 
 export const FLAGS = {
@@ -42,16 +39,6 @@ export const FLAGS = {
   LACKS_RATES: 64,
   LACKS_STATISTICS: 128,
 } as const;
-
-/** Asks a monitor to poll a cache, unless it has since the doubt began, and then every interval for a while. */
-const opinionRequest = tuple([
-  { cache: string() },
-  { family },
-  { ageMs: natural() },
-  { lifetimeMs: natural() },
-]);
-
-export type OpinionRequest = TypeOf<typeof opinionRequest>;
 
 export const reportRequest = named(
   'ObservationsRequest',
@@ -78,10 +65,6 @@ export const reportRequest = named(
       knownRuns: atMost(
         MAX_KNOWN_RUNS,
         list(string(), 'The `runsHash` of the summaries whose runs the asking monitor has kept.'),
-      ),
-      checks: atMost(
-        MAX_OPINION_REQUESTS,
-        list(opinionRequest, 'The caches that this monitor should poll too, for a second opinion.'),
       ),
       site: about(
         object({

@@ -29,7 +29,6 @@ const WHOLE_REPORT = {
   cursor: Number.MAX_SAFE_INTEGER,
   relay: [],
   snapshotDate: 0,
-  checks: [],
 };
 
 const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>

@@ -74,8 +74,8 @@ export class ReportExchange {
     cursorOf = '',
   ): ReportRequest {
     const { verdicts } = this.#options;
-    verdicts.run({ kind: 'asking', group, relay: wanted.relay });
-    const { self, caches, requests } = verdicts.known;
+    verdicts.run({ kind: 'asking', group });
+    const { self, caches } = verdicts.known;
     const request = {
       ...wanted,
       group: self.group,
@@ -84,7 +84,6 @@ export class ReportExchange {
       layout: caches.layout.hash,
       ...(verdicts.isUnsure && { wantsAnswers: true }),
       ...this.statuses.dates,
-      checks: requests.outgoing,
     };
     return this.sites.requestOut(group, request, cursorOf);
   }
@@ -95,9 +94,9 @@ export class ReportExchange {
     const { self, roster, uplink, network, config } = verdicts.known;
     if (config === NO_CONFIG) return null;
     const request = this.sites.requestIn(received, self);
-    const { relay, checks: requests } = request;
+    const { relay } = request;
     const group = groupName(request.group);
-    verdicts.run({ kind: 'asked', group, relay, requests });
+    verdicts.run({ kind: 'asked', group, relay });
     const { nowMs, wallMs } = verdicts.known;
     if (this.senders.isGenuine(request, sender)) verdicts.run({ kind: 'group-asked', group, timeMs: nowMs });
     const cursor = Math.max(request.cursor, nowMs - newsMs(config));

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MAX_OPINION_REQUESTS } from '../../api/observations-route.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import { isReport, readReport, readReportRequest } from './report-format.ts';
 
@@ -66,19 +65,15 @@ describe('a report', () => {
 });
 
 describe('a request for a report', () => {
-  const check = ['edge-1', 'ipv6', 0, 1000];
   const read = (request: unknown) => readReportRequest(JSON.stringify(request));
 
   it("asks for the group's own observations by default", () => {
-    const { isWhole, relay, checks } = readReportRequest();
-    assert.deepEqual([isWhole, relay, checks], [true, [], []]);
+    const { isWhole, relay } = readReportRequest();
+    assert.deepEqual([isWhole, relay], [true, []]);
   });
 
-  it('may have the maximum number of checks', () => {
-    assert.equal(
-      read({ checks: Array(MAX_OPINION_REQUESTS).fill(check) }).checks.length,
-      MAX_OPINION_REQUESTS,
-    );
+  it('may have the checks of a monitor of 0.5.0, which are ignored', () => {
+    assert.equal(read({ checks: [['edge-1', 'ipv6', 0, 1000]], group: 'a' }).group, 'a');
   });
 
   it('must be a JSON object', () => {
@@ -93,8 +88,6 @@ describe('a request for a report', () => {
     ['a fractional cursor', { cursor: 1.5 }],
     ['a bad group to relay', { relay: ['apac', 1] }],
     ['a fractional date', { snapshotDate: 0.5 }],
-    ['one bad check', { checks: [check, check.with(1, 'ipv5')] }],
-    ['too many checks', { checks: Array(MAX_OPINION_REQUESTS + 1).fill(check) }],
   ];
   for (const [what, request] of bad) {
     it(`is refused whole if it has ${what}`, () => {

@@ -62,7 +62,6 @@ const DEFAULT_REQUEST = {
   monitor: '',
   isWhole: true,
   relay: [],
-  checks: [],
   cursor: Number.MAX_SAFE_INTEGER,
   snapshotDate: Number.MAX_SAFE_INTEGER,
 };

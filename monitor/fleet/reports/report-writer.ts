@@ -1,6 +1,5 @@
 /** Writes what this monitor knows into a report. */
 
-import { cacheName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { FLAGS } from '../../api/observations-route.ts';
 import { HEALTHY } from '../../health/cause.ts';
@@ -48,7 +47,6 @@ export class ReportWriter {
   readonly #groups: ReadonlySet<string>;
   readonly #wanted: ReadonlySet<Observer>;
   readonly #monitors: Map<Observer, number>;
-  readonly #asked: ReadonlySet<ObservedCache | undefined>;
   readonly #hasSummaries: boolean;
   /** Monitors that fail alike share a row. Keyed by its JSON. */
   readonly #verdicts = new Map<string, { readonly row: VerdictRow; readonly index: number }>();
@@ -71,7 +69,6 @@ export class ReportWriter {
     );
     this.#wanted = new Set([self, ...others]);
     this.#monitors = new Map([self, ...others].map((monitor, index) => [monitor, index]));
-    this.#asked = new Set(request.checks.map(([cache]) => caches.get(cacheName(cache))));
     this.#hasSummaries = request.layout === caches.layout.hash;
   }
 
@@ -108,10 +105,10 @@ export class ReportWriter {
     return group === this.#request.group && name === this.#request.monitor;
   }
 
-  /** Resting caches get rows only if the reader asks about them, or cannot read summaries. */
+  /** Resting caches get rows only if the reader cannot read summaries. */
   #addResting(): void {
     const { caches, resting } = this.#known;
-    const inRows = new Set(this.#asked);
+    const inRows = new Set<ObservedCache>();
     for (const summary of this.#request.isWhole ? resting.summaries : []) {
       const { family, oldest } = summary;
       const { observer } = oldest;
@@ -123,7 +120,7 @@ export class ReportWriter {
         written.resting = union(written.resting, runs);
       } else for (const cache of caches.layout.cachesIn(runs)) inRows.add(cache);
     }
-    for (const cache of inRows) if (cache?.isResting) this.#addCache(cache);
+    for (const cache of inRows) if (cache.isResting) this.#addCache(cache);
   }
 
   #addCache({ addresses }: ObservedCache): void {
@@ -134,20 +131,19 @@ export class ReportWriter {
     const { isWhole, cursor, site } = this.#request;
     const { cache, observations, decision } = address;
     const isChanged =
-      this.#asked.has(cache) ||
-      (address.changedMs >= cursor &&
-        observations.some((one) => one.changedMs >= cursor && this.#wanted.has(one.observer)));
+      address.changedMs >= cursor &&
+      observations.some((one) => one.changedMs >= cursor && this.#wanted.has(one.observer));
     if (isChanged || (isWhole && address.needsDeputies)) this.#paths.add(address.path);
     else if (this.#known.nowMs < address.deadlineMs) this.#awaitedPaths.add(address.path);
     if (!isChanged && !isWhole) return;
-    const isEvent = isChanged && (address.eventMs >= cursor || this.#asked.has(cache));
+    const isEvent = isChanged && address.eventMs >= cursor;
     const isQuiet = !isEvent && observations.every(hasNoBadNews);
     const sent: ObservationRow[] = [];
     // A site with another snapshot cannot read summaries, so it gets one routine row per group.
     const isThinned =
       !isChanged && site !== undefined && !this.#hasSummaries && observations.every(isRoutine);
     for (const one of isThinned ? latestOfEachGroup(observations) : observations) {
-      const form = this.#formOf(one, cache, isChanged, isQuiet);
+      const form = this.#formOf(one, isChanged, isQuiet);
       const shown = form === null ? null : forReport(one, address);
       if (form === 'summary') this.#summarize(address, one);
       else if (shown !== null) sent.push(this.#rowOf(shown, form === 'last-state' ? FLAGS.LAST_STATE : 0));
@@ -159,20 +155,14 @@ export class ReportWriter {
   }
 
   /** Returns how an observation goes into the report, or null if it stays out. */
-  #formOf(
-    one: Observation,
-    cache: ObservedCache,
-    isChanged: boolean,
-    isQuiet: boolean,
-  ): 'row' | 'summary' | 'last-state' | null {
+  #formOf(one: Observation, isChanged: boolean, isQuiet: boolean): 'row' | 'summary' | 'last-state' | null {
     const { isWhole, cursor } = this.#request;
     const { observer } = one;
     if (!this.#wanted.has(observer)) return null;
     // It may have restarted, and forgotten what it had found.
     if (this.#isAsking(observer)) return outlastsPoller(one) ? 'last-state' : null;
     // A failure must not travel without the answers of the other monitors that poll the cache.
-    const isNews =
-      isChanged && (isAnswer(one) || one.changedMs >= cursor || (one.isScheduled && this.#asked.has(cache)));
+    const isNews = isChanged && (isAnswer(one) || one.changedMs >= cursor);
     if (!isNews && !(isWhole && this.#groups.has(observer.group))) return null;
     const fitsSummary = isQuiet && isRoutine(one) && !one.isVerdict;
     return fitsSummary && this.#hasSummaries ? 'summary' : 'row';

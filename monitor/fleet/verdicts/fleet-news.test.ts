@@ -20,19 +20,6 @@ const verdictOf = (text: string, isAvailable: boolean): PeerVerdict => ({
 const UP = verdictOf('REPORTED - available', true);
 const DEAD = verdictOf('REPORTED - id b1-0 url http://b1-0 fetch error: EOF', false);
 
-it('a monitor that is asked for a second opinion fetches the report behind it, but only once', () => {
-  const fleet = ScriptedFleet.settled({ groups: SINGLE });
-  const monitor = fleet.monitor('b-0');
-  const ask = () => {
-    const requests = [['a1-0', 'ipv4', 0, 6000]] as const;
-    const { length } = monitor.effects('ask');
-    monitor.verdicts.run({ kind: 'asked', group: a, relay: [], requests });
-    return monitor.effects('ask').slice(length);
-  };
-  assert.deepEqual(ask(), [{ kind: 'ask', groups: new Set([a]) }]);
-  assert.deepEqual(ask(), []);
-});
-
 describe('the polls of another member', () => {
   /** Returns the log lines and the number of new shares that three such polls cause. */
   function pollThrice(fleet: ScriptedFleet, outcome: 'answered' | 'failed') {
@@ -142,7 +129,7 @@ it('a monitor that restarts while no monitor can check a cache gets its last sta
 
 describe('other monitors are told to ask early', () => {
   const relay = (fleet: ScriptedFleet): void =>
-    fleet.monitor('a-0').verdicts.run({ kind: 'asked', group: groupName('c'), relay: [b], requests: [] });
+    fleet.monitor('a-0').verdicts.run({ kind: 'asked', group: groupName('c'), relay: [b] });
 
   function joinSite(fleet: ScriptedFleet): void {
     const { verdicts } = fleet.monitor('a-0');

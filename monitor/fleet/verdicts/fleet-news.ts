@@ -1,6 +1,5 @@
-import { type CacheName, type GroupName, groupName, type MonitorName } from '../../../common/ids.ts';
+import type { CacheName, MonitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { Address, ObservedCache } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import { isInService } from './live-cachegroups.ts';
@@ -20,12 +19,6 @@ export class FleetNews {
   constructor(known: Knowledge, reviews: Reviews) {
     this.#known = known;
     this.#reviews = reviews;
-  }
-
-  recordRequest(group: GroupName, relay: readonly string[], wanted: readonly OpinionRequest[]): void {
-    const { roster, requests, effects } = this.#known;
-    for (const one of relay) roster.noteRelayed(groupName(one));
-    if (requests.receive(group, wanted)) effects.push({ kind: 'ask', groups: new Set([group]) });
   }
 
   /** A monitor that is cut off finds all members dead, and must not take their shares. */

@@ -2,7 +2,6 @@ import { Blindness } from './blindness.ts';
 import { Deputies } from './deputies.ts';
 import type { Effect, Input } from './messages.ts';
 import type { ObservedCaches } from './observed-caches.ts';
-import { OpinionRequests } from './opinion-requests.ts';
 import { OwnNetwork } from './own-network.ts';
 import type { Paths } from './paths.ts';
 import { Records } from './records.ts';
@@ -17,7 +16,6 @@ export class Knowledge extends Records {
   readonly network: OwnNetwork = new OwnNetwork(this);
   readonly blindness: Blindness = new Blindness(this);
   readonly deputies: Deputies = new Deputies(this);
-  readonly requests: OpinionRequests = new OpinionRequests(this);
   /** The effects of the current step so far. */
   effects: Effect[] = [];
 }
@@ -32,7 +30,6 @@ export type KnownToOthers = Readonly<
     uplink: Pick<Uplink, 'own' | 'isBeyond'>;
     network: Pick<OwnNetwork, 'beyondMs' | 'cutOffReason'>;
     blindness: Readonly<Pick<Blindness, 'reason' | 'uplinkProblem'>>;
-    requests: Readonly<Pick<OpinionRequests, 'outgoing'>>;
   }
 >;
 

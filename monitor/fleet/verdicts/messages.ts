@@ -2,7 +2,6 @@
 
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
-import type { OpinionRequest } from '../../api/observations-route.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { Response } from '../../health/response.ts';
 import type { PollEvaluation, Verdict } from '../../health/verdict.ts';
@@ -38,8 +37,8 @@ export type Input = Readonly<
   /** These two follow the effects `send-probe` and `send-opinion`. A poll is null if it says nothing. */
   | { kind: 'probed'; probe: SentProbe; poll: ExtraPollResult | null }
   | { kind: 'opinion-polled'; opinion: number; poll: ExtraPollResult | null }
-  /** This monitor is about to ask a group for a report, and for those that it relays. */
-  | { kind: 'asking'; group: GroupName; relay: readonly string[] }
+  /** This monitor is about to ask a group for a report. */
+  | { kind: 'asking'; group: GroupName }
   /** A request for a member's report has ended. */
   | { kind: 'request-ended'; member: MonitorName; isUsable: boolean }
   /** The verdicts of a member without reports show its mode. */
@@ -47,7 +46,7 @@ export type Input = Readonly<
   /** A poll for the verdicts of a member of this group has ended. */
   | { kind: 'member-polled'; member: MonitorName; outcome: MemberOutcome }
   /** Any client asks for a report in the name of a group. */
-  | { kind: 'asked'; group: GroupName; relay: readonly string[]; requests: readonly OpinionRequest[] }
+  | { kind: 'asked'; group: GroupName; relay: readonly string[] }
   /** Such a request was really from that group. It may have gone to another monitor of this group or site. */
   | { kind: 'group-asked'; group: GroupName; timeMs: number }
   /** A group has taken this long to respond to any request. */

@@ -124,7 +124,7 @@ it('a handover retracts the polls of the caches that it moves, and a snapshot re
   fleet.replan({});
   assert.equal(verdicts.known.caches.handedOver.size, 0);
   fleet.monitor('a-0').pollOnly('a1-1');
-  verdicts.run({ kind: 'asking', relay: [], group: b });
+  verdicts.run({ kind: 'asking', group: b });
   assert.deepEqual([...verdicts.known.caches.handedOver], [cache]);
 });
 

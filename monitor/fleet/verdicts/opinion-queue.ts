@@ -65,7 +65,7 @@ export class OpinionQueue {
 }
 
 /** Returns up to `limit` addresses, from each cachegroup in turn, so that a dead one cannot crowd out the others. */
-export function interleaved(addresses: readonly Address[], limit: number): readonly Address[] {
+function interleaved(addresses: readonly Address[], limit: number): readonly Address[] {
   const counts = new Map<string, { count: number }>();
   const ranked = addresses.map((address) => ({
     address,

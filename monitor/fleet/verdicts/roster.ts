@@ -254,7 +254,7 @@ export class Roster {
 
   /**
    * Returns true if a group has stopped sending requests. They may go to another member or group first. This tells a dead
-   * group from a cut-off of this monitor, and decides whether the group is told of failures.
+   * group from a cut-off of this monitor.
    */
   isDeaf(group: GroupName, pace: Pace): boolean {
     const { config, nowMs } = this.#present;

@@ -195,24 +195,14 @@ describe('a deputy sends only one request per poll', () => {
   });
 });
 
-describe('a deputy tests its network with its first poll, so that one timeout is enough,', () => {
-  for (const [title, isDeaf] of [
-    ['after a report', false],
-    ['after a request from a group that it cannot connect to', true],
-  ] as const) {
-    it(title, () => {
-      const fleet = ScriptedFleet.settled({ groups }).pass(TICK_MS);
-      fleet.canConnect = (from) => !isDeaf || from.group === 'a';
-      fleet.monitor('b-0').does.poll = false;
-      reply(fleet, { a: 'erroring', b: 'silent' });
-      const { sentMs } = nextOpinion(fleet);
-      assert.ok(
-        fleet.requests.some(
-          (one) => one.kind === 'probe' && one.cachegroup === 'b1' && one.sentMs === sentMs,
-        ),
-      );
-    });
-  }
+it('a deputy tests its network with its first poll, so that one timeout is enough', () => {
+  const fleet = ScriptedFleet.settled({ groups }).pass(TICK_MS);
+  fleet.monitor('b-0').does.poll = false;
+  reply(fleet, { a: 'erroring', b: 'silent' });
+  const { sentMs } = nextOpinion(fleet);
+  assert.ok(
+    fleet.requests.some((one) => one.kind === 'probe' && one.cachegroup === 'b1' && one.sentMs === sentMs),
+  );
 });
 
 describe('a deputy behind a firewall does not claim to reach the cachegroup', () => {

@@ -113,7 +113,6 @@ export class SecondOpinions {
       this.#queue.end(address);
       return;
     }
-    // Another monitor's request may arrive before the news of its failure.
     if (nowMs < address.deadlineMs || !address.needsDeputies) this.#probes.pollElsewhere(cache);
     const reason = config.unpollable.get(cache.name);
     const isKnownDead = address.decision.row === 'down' && address.own?.isConfirmed === true;

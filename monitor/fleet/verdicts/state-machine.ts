@@ -1,4 +1,4 @@
-import type { MonitorName } from '../../../common/ids.ts';
+import { groupName, type MonitorName } from '../../../common/ids.ts';
 import type { Address } from './address.ts';
 import { FleetNews } from './fleet-news.ts';
 import { Knowledge } from './knowledge.ts';
@@ -58,7 +58,7 @@ export class StateMachine {
   }
 
   #take(input: Input): unknown {
-    const { roster, uplink, network, requests, nowMs } = this.known;
+    const { roster, uplink, network, nowMs } = this.known;
     switch (input.kind) {
       case 'config':
         return this.#configure(input);
@@ -82,8 +82,7 @@ export class StateMachine {
         return this.#opinions.record(input.opinion, input.poll);
       case 'asking':
         this.#updateSelf();
-        roster.noteRequest(input.group);
-        return requests.prepare(input.group, input.relay);
+        return roster.noteRequest(input.group);
       case 'request-ended':
         return roster.noteResult(input.member, input.isUsable);
       case 'mode':
@@ -92,7 +91,8 @@ export class StateMachine {
         return this.#news.recordMemberPoll(input.member, input.outcome);
       case 'asked':
         this.#updateSelf();
-        return this.#news.recordRequest(input.group, input.relay, input.requests);
+        for (const one of input.relay) roster.noteRelayed(groupName(one));
+        return;
       case 'group-asked':
         return roster.noteAsked(input.group, input.timeMs);
       case 'timed':
@@ -165,7 +165,7 @@ export class StateMachine {
   }
 
   #tick(): void {
-    const { config, caches, deputies, network, requests, nowMs } = this.known;
+    const { config, caches, deputies, network, nowMs } = this.known;
     if (config === NO_CONFIG) return;
     // Answers may be waiting in the sockets after this process was stalled.
     const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
@@ -175,7 +175,6 @@ export class StateMachine {
     this.#updateSelf();
     deputies.reset();
     network.reset();
-    requests.expire();
     this.#own.tick();
     this.#mergeOwnPolls();
     this.#review();

@@ -20,14 +20,13 @@ export interface WantedOpinions {
   readonly awaited: ReadonlySet<GroupName> | null;
 }
 
-/** Returns the second opinions for this monitor's doubts, together with those that other monitors have requested. */
+/** Returns the second opinions for this monitor's doubts. */
 export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): WantedOpinions {
   const { self, paths, deputies, config, nowMs } = known;
-  const requested = [...known.requests.wanted()];
-  const wanted = [...requested];
+  const wanted: WantedOpinion[] = [];
   const probes: WantedProbe[] = [];
   const awaited = new Set<GroupName>();
-  let awaitsAll = requested.some(({ sinceMs }) => nowMs - sinceMs < config.peerIntervalMs);
+  let awaitsAll = false;
   for (const address of doubts) {
     const { cache, doubtMs, deputiesSinceMs, deadlineMs, needsDeputies, own, path } = address;
     const sinceMs = Math.max(doubtMs ?? deputiesSinceMs, renewalMs(address, nowMs));
