@@ -108,7 +108,7 @@ it('states and polls follow a change of ownership immediately', (t) => {
   assert.ok(distributed !== null);
   t.mock.method(distributed.ownership, 'recordReport', () => true);
   t.mock.getter(distributed.ownership, 'polledElsewhere', () => new Set([cacheName('edge-1')]));
-  distributed.memberReported(other, new Map(), 0, 0);
+  distributed.memberReported(other, new Map(), 0);
   assert.deepEqual(
     [states.polledLocally.map(({ monitored }) => monitored.name), polling.size],
     [['edge-2'], 1],

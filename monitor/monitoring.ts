@@ -337,7 +337,7 @@ export class Monitoring implements MonitorParts {
     this.causes.applying(plan, nowMs);
     this.gate.update();
     this.#applied = { snapshot, caches };
-    if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
+    if (groups !== null) this.distributed?.ownership.configure(groups.ownership);
     this.causes.reviewOwnership(nowMs);
     const newNames = this.snapshots.applying(plan);
     this.states.apply({ ...health, others: this.decider, newNames, polledElsewhere: this.#polledElsewhere });

@@ -119,9 +119,9 @@ export function newPeering(context: MonitorContext, parts: Parts): Peering {
       if (stays !== undefined) parts.combined.reviewMinimums(polled.endMs, stays);
       parts.distributed?.memberPolled(polled);
     },
-    onCaches: (peer, caches, timeMs, sentMs) => {
+    onCaches: (peer, caches, _timeMs, sentMs) => {
       parts.states.adoptHoldsOf(caches);
-      parts.distributed?.memberReported(peer, caches, timeMs, sentMs);
+      parts.distributed?.memberReported(peer, caches, sentMs);
     },
     onEtag: (peer, etag, timeMs) => {
       // In distributed mode, reports have the start and the version.

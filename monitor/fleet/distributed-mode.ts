@@ -179,12 +179,11 @@ export class DistributedMode implements GroupNews {
   }
 
   /** Records the caches that a member of this monitor's group reports. */
-  memberReported(name: MonitorName, caches: PeerAnswer['caches'], timeMs: number, sentMs: number): void {
+  memberReported(name: MonitorName, caches: PeerAnswer['caches'], sentMs: number): void {
     const group = this.#assignment?.document.group;
     if (group !== undefined && !this.#parts.links.sendsReports(name))
       this.#older.receive(group, name, caches, sentMs);
-    if (this.ownership.recordReport({ kind: 'member', name }, caches.keys(), timeMs))
-      this.#ownershipChanged();
+    if (this.ownership.recordReport({ kind: 'member', name }, caches.keys())) this.#ownershipChanged();
   }
 
   get known(): Verdicts['known'] {
@@ -316,7 +315,7 @@ export class DistributedMode implements GroupNews {
   #newVerdicts(isShared: boolean): VerdictLoop {
     const { states, stalls, combined } = this.#parts;
     const redistribute = (): void => {
-      this.ownership.distribute(Date.now());
+      this.ownership.distribute();
       this.#ownershipChanged();
     };
     const findActors = (): Actors => {
@@ -356,8 +355,8 @@ export class DistributedMode implements GroupNews {
       onNews: this.#parts.onNews,
       onProgress: this.#options.onProgress,
       onOlder: () => this.#parts.olderPeers.review(monotonicNow()),
-      onAnswer: (name, caches, timeMs) => {
-        if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
+      onAnswer: (name, caches) => {
+        if (this.ownership.recordReport({ kind: 'group', name }, caches)) this.#ownershipChanged();
       },
     });
   }
@@ -399,7 +398,7 @@ export class DistributedMode implements GroupNews {
     this.values.tick().catch(this.#context.onFault);
     if (this.isCutOff) return;
     const before = this.ownership.takeovers.current;
-    const { hasChanged, overdue } = this.ownership.tick(nowMs);
+    const { hasChanged, overdue } = this.ownership.tick();
     if (overdue.length > 0) this.#log.warning(overdueWarning(overdue));
     if (!hasChanged) return;
     const { takeovers, responsibility } = this.ownership;

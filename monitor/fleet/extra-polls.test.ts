@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { PathTime } from '../../common/path-time.ts';
@@ -273,3 +274,16 @@ async function asked(found: ReturnType<ExtraPolls['poll']>) {
   if (result === null || typeof result === 'string') throw new Error(result ?? 'no result');
   return result;
 }
+
+it('a second opinion may run for minutes', async (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const waiting: ServerResponse[] = [];
+  const { port } = await httpServer(t, (_request, response) => waiting.push(response));
+  const result = extraPollsAt(t, port, 600_000).send();
+  await until('the request', () => waiting.length === 1);
+  const laterMs = performance.now() + 130_000;
+  t.mock.method(performance, 'now', () => laterMs);
+  t.mock.timers.tick(130_000);
+  waiting[0]?.writeHead(500).end();
+  assert.equal((await result)?.evaluation.kind, 'error');
+});

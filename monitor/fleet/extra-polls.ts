@@ -272,7 +272,9 @@ export class ExtraPolls {
 
   #forgetOld(): void {
     const nowMs = monotonicNow();
-    for (const [key, { polledMs }] of this.#polled) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
+    // A timeout may be longer than `KEPT_MS`.
+    for (const [key, { polledMs, isRunning }] of this.#polled)
+      if (!isRunning && nowMs - polledMs > KEPT_MS) this.#forget(key);
     this.#withOpinions = new Set([...this.#polled.values()].map(({ monitored }) => monitored.name));
   }
 }

@@ -228,7 +228,7 @@ export class CombinedStates {
     let keeper = this.#minimums.keeperOf(cache);
     // It has passed with its traffic, so it stays until the monitors that poll it have ended their holds.
     const { name } = cache.monitored;
-    const untilMs = this.#releasing.get(name) ?? timeMs + MAX_RELEASE_MS;
+    const untilMs = Math.min(this.#releasing.get(name) ?? Infinity, timeMs + MAX_RELEASE_MS);
     if (
       keeper === null &&
       before !== null &&

@@ -96,6 +96,16 @@ parameters:
     assert.deepEqual([protection, historyCount], [undefined, 0]);
   });
 
+  it('has the same ID on each monitor, also if it lists none', async () => {
+    const text =
+      'name: shop\ncachegroups: { west: { caches: { edge: { ip: 192.0.2.1 } } } }\nprofiles: { default: { health.service.url: "http://${hostname}/" } }';
+    const idOn = async (monitorName: string): Promise<string> => {
+      const { monitoring, crConfig } = await loadCdnFile(text, { ...OPTIONS, monitorName });
+      return snapshotId({ monitoring: monitoring.value, crConfig });
+    };
+    assert.equal(await idOn('tm-west'), await idOn('tm-east'));
+  });
+
   it('has the ID that monitors of 0.5.0 give it, so that they do not see a differing copy', async () => {
     for (const [keys, id] of [
       ['', 'file-26057f9bee59f288'],

@@ -26,7 +26,9 @@ function contentHash({ caches, monitors, cachegroups, profiles, parameters }: Mo
       serviceHeaders: service?.headers?.map(({ name }) => name),
     }),
   );
-  const entries = [...caches.values(), ...monitors.values(), ...cachegroups, ...shown, ...parameters];
+  // A file without monitors gets an entry without an address for the one that reads it.
+  const listed = monitors.values().filter(({ fqdn, ip, ip6 }) => fqdn + ip + ip6 !== '');
+  const entries = [...caches.values(), ...listed, ...cachegroups, ...shown, ...parameters];
   const digest = createHash('sha256');
   for (const line of entries.map((one) => JSON.stringify(one)).sort()) digest.update(line);
   return digest.digest('hex').slice(0, 16);

@@ -11,7 +11,15 @@ import { documentOf } from '../handovers.ts';
 const PEER_MS = 1000;
 const edge1 = cacheName('edge-1');
 
-it("a handover ends only with a report that cannot be an echo of this monitor's own verdict", () => {
+it("a handover ends only with a report that cannot be an echo of this monitor's own verdict, whatever the wall clock says", (t) => {
+  const { verdicts, clock } = verdictsOf('emea');
+  const setTime = (ms: number): void => {
+    t.mock.method(performance, 'now', () => 0);
+    t.mock.method(Date, 'now', () => 3_600_000 - 1000 * ms);
+    clock.aheadMs = ms;
+    verdicts.run({ kind: 'measured', cache: edge1 });
+  };
+  setTime(0);
   const monitoredCaches = [monitoredCache({ server: serverOf({ cachegroup: cachegroupName('lima') }) })];
   const states = new WatchedStates();
   const ownership = new CacheOwnership({
@@ -19,7 +27,7 @@ it("a handover ends only with a report that cannot be an echo of this monitor's 
     states: states.tracked,
     members: new PeerStates(PEERS, () => {}),
     news: {
-      known: verdictsOf('emea').verdicts.known,
+      known: verdicts.known,
       hasAsked: assert.fail,
       splitOf: assert.fail,
     },
@@ -27,18 +35,17 @@ it("a handover ends only with a report that cannot be an echo of this monitor's 
   const intervals = { intervalMs: 1000, peerIntervalMs: PEER_MS };
   const times = { groupFailoverMs: 0, handoverTimeoutMs: 60_000 };
   const giveTo = (group: number): void =>
-    ownership.configure(
-      { assignment: documentOf([group], 'All'), monitoredCaches, ...intervals, ...times },
-      0,
-    );
+    ownership.configure({ assignment: documentOf([group], 'All'), monitoredCaches, ...intervals, ...times });
   giveTo(0);
   states.apply(configOf(monitoredCaches), 0);
   for (const endMs of [1000, 2000]) states.record(goodPoll({ endMs }));
   giveTo(1);
 
   const newOwner = { kind: 'group', name: groupName('apac') } as const;
-  assert.equal(ownership.recordReport(newOwner, [edge1], 2 * PEER_MS), false);
+  setTime(2 * PEER_MS);
+  assert.equal(ownership.recordReport(newOwner, [edge1]), false);
   assert.deepEqual([ownership.leaving, [...ownership.polledElsewhere]], [1, []]);
-  assert.equal(ownership.recordReport(newOwner, [edge1], 2 * PEER_MS + 1), true);
+  setTime(2 * PEER_MS + 1);
+  assert.equal(ownership.recordReport(newOwner, [edge1]), true);
   assert.deepEqual([ownership.leaving, [...ownership.polledElsewhere]], [0, [edge1]]);
 });

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
 import { it, type TestContext } from 'node:test';
-import { EarlyPolls, earlySpacingMs } from './change-listener.ts';
+import type { HttpResponse } from '../../../common/http/client.ts';
+import { until } from '../../../common/testing/waiting.ts';
+import { ChangeListener, EarlyPolls, earlySpacingMs } from './change-listener.ts';
 
 /** Creates early polls for a member with an interval of one second, on a manual clock. */
 function earlyTurns(t: TestContext, isFree: () => boolean = () => true) {
@@ -58,4 +61,23 @@ it('there are no early polls after closing', (t) => {
 it('if hundreds of members announce a change, each is polled less often', () => {
   const spacings = [1, 10, 50, 200].map((count) => earlySpacingMs(5000, count));
   assert.deepEqual(spacings, [1000, 1000, 1000, 4000]);
+});
+
+it('news keeps a character that spans two chunks', async (t) => {
+  const [bytes, body, news] = [Buffer.from('news:"köln"\n'), new PassThrough(), Promise.withResolvers()];
+  const response = { statusCode: 200, headers: { 'content-type': 'text/event-stream' }, body };
+  const client = { get: async () => response as unknown as HttpResponse };
+  const listener = new ChangeListener({
+    url: '',
+    userAgent: '',
+    client,
+    onChange() {},
+    onNews: news.resolve,
+  });
+  t.after(() => listener.close());
+  const cut = bytes.indexOf('ö') + 1;
+  body.write(bytes.subarray(0, cut));
+  await until('the first chunk is read', () => body.readableLength === 0);
+  body.write(bytes.subarray(cut));
+  assert.equal(await news.promise, 'köln');
 });

@@ -51,14 +51,14 @@ export class CacheOwnership {
   }
 
   /** Applies a new plan and updates `polledElsewhere`. */
-  configure(config: OwnershipConfig, nowMs: number): void {
+  configure(config: OwnershipConfig): void {
     this.#config = config;
     const [before, next] = [
       this.#responsibility,
       new Responsibility(config.assignment, this.#options.self, { liveMembers: new Set() }),
     ];
     this.takeovers.keepOnly((one) => before?.ownersOf(one).join() === next.ownersOf(one).join());
-    this.distribute(nowMs);
+    this.distribute();
   }
 
   /**
@@ -66,13 +66,13 @@ export class CacheOwnership {
    *
    * @returns true if the ownership changed
    */
-  recordReport(reporter: Reporter, caches: Iterable<CacheName>, nowMs: number): boolean {
+  recordReport(reporter: Reporter, caches: Iterable<CacheName>): boolean {
     if (this.#config === null || this.#handover.size === 0) return false;
     const handedOver: CacheName[] = [];
     // Others may still repeat the former owner's verdict for this long after a change.
     const echoMs = twoReportsMs(this.#config);
     for (const cache of caches) {
-      const leavingMs = this.#handover.leavingForMs(cache, nowMs);
+      const leavingMs = this.#handover.leavingForMs(cache, this.#nowMs);
       if (leavingMs !== null && leavingMs > echoMs && this.#isOwner(reporter, cache)) {
         this.#handover.end(cache);
         handedOver.push(cache);
@@ -88,12 +88,12 @@ export class CacheOwnership {
    *
    * @returns whether the ownership changed, and the caches whose handover has just become overdue
    */
-  tick(nowMs: number): { readonly hasChanged: boolean; readonly overdue: readonly CacheName[] } {
+  tick(): { readonly hasChanged: boolean; readonly overdue: readonly CacheName[] } {
     if (this.#config === null || this.#responsibility === null) return { hasChanged: false, overdue: [] };
     const { handoverTimeoutMs } = this.#config;
     const hasFailedOver = this.takeovers.tick(this.#config, this.#responsibility);
-    if (hasFailedOver) this.distribute(nowMs);
-    const overdue = this.#handover.overdue(nowMs, handoverTimeoutMs, (cache) => this.#hasOwner(cache));
+    if (hasFailedOver) this.distribute();
+    const overdue = this.#handover.overdue(this.#nowMs, handoverTimeoutMs, (cache) => this.#hasOwner(cache));
     return { hasChanged: hasFailedOver, overdue };
   }
 
@@ -134,7 +134,7 @@ export class CacheOwnership {
   }
 
   /** Updates `polledElsewhere`. Call it when a member has died or come back. */
-  distribute(nowMs: number): void {
+  distribute(): void {
     if (this.#config === null) return;
     const { assignment, onlyCaches = null, monitoredCaches } = this.#config;
     const { self, states } = this.#options;
@@ -152,7 +152,7 @@ export class CacheOwnership {
       const isKnownHere =
         state !== undefined &&
         (hasOwnVerdict(state) || (isPolledLocally(state) && this.#handover.isLeaving(name)));
-      if (isKnownHere && isToBePolled(status)) this.#handover.begin(name, nowMs);
+      if (isKnownHere && isToBePolled(status)) this.#handover.begin(name, this.#nowMs);
       else {
         this.#handover.end(name);
         elsewhere.add(name);
@@ -161,6 +161,11 @@ export class CacheOwnership {
     for (const cache of gone) this.#handover.end(cache);
     this.#responsibility = responsibility;
     this.#elsewhere = elsewhere;
+  }
+
+  /** The state machine's clock is monotonic, so setting the wall clock back prolongs no handover. */
+  get #nowMs(): number {
+    return this.#options.news.known.nowMs;
   }
 
   /** Returns true if this reporter has to poll the cache now. */

@@ -4,7 +4,7 @@ import { type CacheState, needsMorePolls } from '../../health/cache-state.ts';
 
 /** The caches that belong to another monitor now, but are polled here until their new owner reports them. */
 export class Handover {
-  /** The start of each cache's handover, in ms since the epoch. */
+  /** The start of each cache's handover, on the monotonic clock. */
   readonly #leaving = new Map<CacheName, number>();
   /** The caches that `overdue` has already returned. */
   readonly #overdue = new Set<CacheName>();

@@ -43,7 +43,7 @@ export class AnsweringCaches {
   get #awaitsPeer(): boolean {
     return this.#source.peering.states.sorted.some(
       ({ lastSuccessMs, since }) =>
-        lastSuccessMs === null && since && Date.now() - since.timeMs < FIRST_ANSWER_MS,
+        lastSuccessMs === null && since && Math.abs(Date.now() - since.timeMs) < FIRST_ANSWER_MS,
     );
   }
 
