@@ -23,6 +23,7 @@ import type { CombinedStates } from './peers/combined-states.ts';
 import type { Decider } from './peers/decider.ts';
 import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
+import { MovedCaches } from './peers/moved-caches.ts';
 import type { OlderPeers } from './peers/older-peers.ts';
 import { PeerRule } from './peers/peer-rule.ts';
 import { type GateScope, ReadinessGate } from './peers/readiness-gate.ts';
@@ -71,6 +72,7 @@ export class Monitoring implements MonitorParts {
   readonly polling: PollProcessor;
   readonly statDemand: StatDemand;
   readonly states: CacheStates;
+  readonly moved: MovedCaches;
   readonly peering: Peering;
   readonly olderPeers: OlderPeers;
   readonly decider: Decider;
@@ -122,6 +124,7 @@ export class Monitoring implements MonitorParts {
       onTimed: (group, durationMs) => this.distributed?.verdicts.run({ kind: 'timed', group, durationMs }),
     });
     this.states = new CacheStates();
+    this.moved = new MovedCaches(this.states);
     this.answering = new AnsweringCaches(this, fetchSnapshot);
     this.peering = newPeering(context, this);
     this.olderPeers = newOlderPeers(context, this);

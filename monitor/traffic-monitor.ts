@@ -285,6 +285,7 @@ export class TrafficMonitor {
       facts: monitoring.facts,
       settings: () => this.#settingsInForce(),
       snapshots: monitoring.snapshots,
+      moved: monitoring.moved,
       disk: this.#disk,
       names: () => this.#access.names.status,
       snapshot: () => monitoring.snapshots.moves.published,

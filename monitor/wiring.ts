@@ -1,6 +1,7 @@
 /** Creates the stages of `Monitoring`, and says where the results of each one go. */
 
 import type { MonitorName } from '../common/ids.ts';
+import { monotonicNow } from '../common/time.ts';
 import type { MonitorContext, MonitorParts } from './fleet/context.ts';
 import type { DistributedMode } from './fleet/distributed-mode.ts';
 import { ExtraPolls } from './fleet/extra-polls.ts';
@@ -59,6 +60,7 @@ export function newSnapshotSync(context: MonitorContext, parts: Parts, options: 
   return new SnapshotSync({
     links,
     decider,
+    moved: parts.moved,
     isDistributed,
     ...own,
     onFault,
@@ -103,11 +105,12 @@ export const newExtraPolls = (context: MonitorContext, parts: Parts): ExtraPolls
 export function newPeering(context: MonitorContext, parts: Parts): Peering {
   return new Peering({
     ...context,
-    snapshots: {
-      get id() {
-        return parts.snapshots.id;
-      },
-      namesOf: (...of) => parts.snapshots.namesOf(...of),
+    fitted: (answer, peer) => {
+      const last = parts.peering.states.get(peer)?.answer;
+      const caches = parts.distributed
+        ? parts.moved.fitted(answer.caches)
+        : parts.moved.bridged(answer.caches, last === answer ? null : (last?.caches ?? null), monotonicNow());
+      return caches === answer.caches ? answer : { ...answer, caches };
     },
     seed: `${context.self} peer`,
     sendsReports: (peer) => parts.distributed !== null && parts.links.sendsReports(peer),

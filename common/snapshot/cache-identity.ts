@@ -1,4 +1,5 @@
 /** Tells which caches of two snapshots are the same, and which have another address or port. */
+import { bareName } from '../final-dot.ts';
 import type { CacheName } from '../ids.ts';
 import type { CacheServer } from './monitoring.ts';
 import type { Family } from './polling-protocols.ts';
@@ -16,8 +17,30 @@ function addressesOf(server: CacheServer): string {
   return `${ipv4} ${ipv6}`;
 }
 
-/** Returns the addresses and ports to which routers send a cache's clients, as a string for comparisons. */
-export const endpointOf = (server: CacheServer): string => `${addressesOf(server)} ${portsOf(server)}`;
+const endpoints = new WeakMap<CacheServer, string>();
+
+/** Returns the addresses and ports to which routers send a cache's clients: `IPV4 IPV6 PORT HTTPS_PORT`. */
+export const endpointOf = (server: CacheServer): string =>
+  endpoints.getOrInsertComputed(server, () => `${addressesOf(server)} ${portsOf(server)}`);
+
+/**
+ * Returns true if another monitor's `endpointOf` is this cache, over one IP family or over all that both have. A
+ * name with several addresses is the same cache at each of them.
+ */
+export function isEndpointOf(server: CacheServer, endpoint: string, only?: Family): boolean {
+  if (endpoint === endpointOf(server)) return true;
+  const [theirs, own] = [endpoint, endpointOf(server)].map((one) => one.split(' ').map(bareName)) as [
+    string[],
+    string[],
+  ];
+  const further = server.followsDns ? (server.interfaces[0]?.addresses ?? []) : [];
+  const fits = (family: Family, at: number): boolean =>
+    family !== (only ?? family) ||
+    [own[at], 'null'].includes(theirs[at]) ||
+    own[at] === 'null' ||
+    further.some(({ address }) => address === theirs[at]);
+  return theirs.slice(2).join(' ') === portsOf(server) && FAMILIES.every(fits);
+}
 
 /** Returns the IP families in which a cache has a new address or port. */
 export function movedFamilies(before: CacheServer, now: CacheServer): readonly Family[] {

@@ -39,7 +39,7 @@ const NOT_PROVOKED: readonly RegExp[] = [
   // IPv6, several interfaces, and other caches than Traffic Server.
   /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.host)$|\.interfaceLimitKbps/,
   // These monitors use Traffic Ops, and no host names.
-  /^Overview.(cdnFile$|differingFiles\[|nameProblems\[)|^SnapshotState.(files|endpoints|addresses)/,
+  /^Overview.(cdnFile$|differingFiles\[|nameProblems\[)|^SnapshotState.(files|addresses)/,
   // No snapshot changes the polls.
   /^SnapshotState.trial/,
   // A Go monitor in a group, which the simulation has.

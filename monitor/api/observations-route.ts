@@ -40,6 +40,10 @@ export const FLAGS = {
   LACKS_STATISTICS: 128,
 } as const;
 
+export const endpoint = string(
+  'The addresses and ports that were polled: `IPV4 IPV6 PORT HTTPS_PORT`. In CrStates only with `raw` and `TM-Findings`.',
+);
+
 export const reportRequest = named(
   'ObservationsRequest',
   object(
@@ -59,6 +63,9 @@ export const reportRequest = named(
       snapshotDate: integer('The date of its snapshot. The statuses of a newer one are included.'),
       heldBackDate: integer('The same for a snapshot that is held back. Without it, the report has none.'),
       layout: string('The hash of its list of caches. Without it, the report has no summaries.'),
+      endpoints: string(
+        'The hash of their addresses and ports. If it differs, each row names its `endpoint`, and there are no summaries.',
+      ),
       wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
       wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
       ownRevision: integer('Set by a member of the same group: `revision` in the last `own`, or 0.'),
@@ -189,7 +196,9 @@ export const observations = object(
     cursor: integer('For the next request.'),
     monitors: refined(list(monitorRow, 'The sender is the first.'), 'filled', ({ length }) => length > 0),
     verdicts: list(verdictRow),
-    caches: list(tuple([{ cache: string() }, { family }, { observations: list(observationRow) }])),
+    caches: list(
+      tuple([{ cache: string() }, { family }, { observations: list(observationRow) }], [{ endpoint }]),
+    ),
   },
   {
     summaries: list(
@@ -209,9 +218,10 @@ export const observations = object(
       'The healthy caches. A row in `caches` may be newer. Only for a monitor with the same layout.',
     ),
     layout: string('The layout of the summaries.'),
-    snapshotId: string(
-      'The snapshot whose addresses and ports the rows are about, as in `/api/snapshot-state`.',
+    endpoints: string(
+      'The hash of the addresses and ports of all caches. Rows without `endpoint` are about these.',
     ),
+    snapshotId: string('As `id` in `/api/snapshot-state`. Monitors of 0.5.0 read it instead of `endpoints`.'),
     own: about(
       object(
         {

@@ -1,5 +1,5 @@
 /** The two routes that Traffic Router polls. */
-import { findings } from './observations-route.ts';
+import { endpoint, findings } from './observations-route.ts';
 import { flag, json, NO_QUORUM, NOT_READY, query, type RouteDescription } from './operation.ts';
 import { FINDINGS_HEADER } from './paths.ts';
 import { about, anything, boolean, dateTime, list, map, named, object, string, timeMs } from './shapes.ts';
@@ -15,7 +15,10 @@ const cacheState = named(
       status: string('The status in Traffic Ops and the reason, such as `REPORTED - available`.'),
       lastPoll: dateTime('`0001-01-01T00:00:00Z` if the cache has never been polled.'),
     },
-    { findings: about(findings, 'Only with `TM-Findings`, and not for a healthy or unpolled cache.') },
+    {
+      findings: about(findings, 'Only with `TM-Findings`, and not for a healthy or unpolled cache.'),
+      endpoint,
+    },
   ),
 );
 

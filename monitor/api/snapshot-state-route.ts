@@ -95,7 +95,6 @@ export const snapshotState = object(
       >,
       cachegroups: list(tuple([{ name: cachegroup }, { latitude: number() }, { longitude: number() }])),
     }),
-    endpoints: list(tuple([{ cache }, { endpoint: string('Its addresses and ports.') }])),
     addresses: addressState,
   },
 );
@@ -105,7 +104,6 @@ export const PARAMETERS = {
   trial: 'The snapshot that it tries.',
   news: 'A new value makes this monitor ask the others early.',
   since: 'Adds `caches`, as they have changed since this date.',
-  copy: 'Adds the `endpoints` of this CDN file.',
   table: 'Adds the `table` of `addresses`.',
 };
 

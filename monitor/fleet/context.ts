@@ -5,8 +5,8 @@ import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitorLogs } from '../log/logs.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
+import type { MovedCaches } from '../peers/moved-caches.ts';
 import type { OlderPeers } from '../peers/older-peers.ts';
-import type { OtherSnapshots } from '../peers/other-snapshots.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
@@ -49,7 +49,7 @@ export interface MonitorParts {
   /** In distributed mode, its peers are the other members of this monitor's group. */
   readonly peering: Peering;
   readonly olderPeers: OlderPeers;
-  readonly snapshots: OtherSnapshots;
+  readonly moved: MovedCaches;
   readonly onNews: OnNews;
 }
 

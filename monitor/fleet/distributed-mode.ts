@@ -6,7 +6,6 @@ import type { ReachMatrix } from '../api/map-routes.ts';
 import { hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheView } from '../peers/cache-view.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
-import type { OtherSnapshots } from '../peers/other-snapshots.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
 import type { Assignment } from './assignment/offers.ts';
@@ -66,17 +65,11 @@ export class DistributedMode implements GroupNews {
     this.#parts = parts;
     this.#options = options;
     const { self, settings, siteFiles } = context;
-    const { states, combined } = parts;
-    const snapshots: OtherSnapshots = {
-      get id() {
-        return parts.snapshots.id;
-      },
-      namesOf: (...of) => parts.snapshots.namesOf(...of),
-    };
+    const { states, combined, moved } = parts;
     const log = context.logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     const verdicts = this.#newVerdicts(!isDeveloperMonitor);
-    const older = new OlderMonitors({ verdicts, snapshots, isDeveloperMonitor });
+    const older = new OlderMonitors({ verdicts, moved, isDeveloperMonitor });
     this.#log = log;
     this.#older = older;
     this.verdicts = verdicts;
@@ -86,7 +79,7 @@ export class DistributedMode implements GroupNews {
       older,
       states,
       combined,
-      snapshots,
+      moved,
       ownCaches: () => (options.servesOwnVerdicts() ? this.ownCaches : null),
       olderMembers: () => parts.peering.states.older,
       unreachedGroups: () => this.peering.unreachedGroups(),

@@ -19,6 +19,10 @@ import { readStays } from './minimum-state.ts';
 export interface PeerVerdict extends Verdict {
   /** Milliseconds since the epoch, or null if the cache was never polled. */
   readonly lastPollMs: number | null;
+  /** The addresses and ports that the peer has polled, if it says so. */
+  readonly endpoint?: string | undefined;
+  /** Set by `MovedCaches` while it stands in for verdicts on another endpoint. */
+  readonly keptSinceMs?: number;
 }
 
 /** Another monitor's response to `/publish/CrStates`. */
@@ -95,6 +99,7 @@ const readOpinion = (entry: PayloadFields, causeOf: (text: string) => Cause): Pe
   ipv6Available: entry.boolean('ipv6Available'),
   cause: readCause(entry, causeOf),
   lastPollMs: timeOf(entry.string('lastPoll')),
+  ...(entry.raw('endpoint') !== undefined && { endpoint: entry.string('endpoint') }),
 });
 
 /** Go monitors send no findings. Invalid ones are ignored. */

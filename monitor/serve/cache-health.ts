@@ -13,7 +13,7 @@ import { decodedPath, quoted } from './http/url.ts';
 import { type RefusalSource, refusalOf } from './refusal.ts';
 import type { Served } from './served.ts';
 
-type Source = RefusalSource & Pick<Served, 'views' | 'combined' | 'snapshots'>;
+type Source = RefusalSource & Pick<Served, 'views' | 'combined' | 'moved'>;
 type Index = ReadonlyMap<string, readonly CacheView[]>;
 
 const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
@@ -64,8 +64,8 @@ export function cacheHealthRoute(source: Source): Route {
 }
 
 /** While a cache moves, its verdict may still be that of the old address. So the old one is known, and the new one is not. */
-function isPublished({ snapshots }: Source, { monitored }: CacheView, typed: string): boolean {
-  const server = snapshots.moves.movingFrom(monitored.name) ?? monitored.server;
+function isPublished({ moved }: Source, { monitored }: CacheView, typed: string): boolean {
+  const server = moved.movingFrom.get(monitored.name) ?? monitored.server;
   return familyOf(typed) === undefined || keysOf(server).includes(keyOf(typed));
 }
 
@@ -94,11 +94,11 @@ function keysOf(server: CacheServer): readonly string[] {
   return keys.flatMap((key) => (key ? keyOf(key) : []));
 }
 
-function indexOf({ views, snapshots }: Source): Index {
+function indexOf({ views, moved }: Source): Index {
   const index = new Map<string, CacheView[]>();
   for (const state of views.configured) {
     const { name, server } = state.monitored;
-    const from = snapshots.moves.movingFrom(name);
+    const from = moved.movingFrom.get(name);
     const oldAddresses = from === undefined ? [] : keysOf(from).filter(familyOf);
     for (const key of new Set([...keysOf(server), ...oldAddresses]))
       index.getOrInsertComputed(key, () => []).push(state);

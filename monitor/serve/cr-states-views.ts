@@ -1,7 +1,9 @@
 import type { CacheName } from '../../common/ids.ts';
+import { endpointOf } from '../../common/snapshot/cache-identity.ts';
 import type { CacheView } from '../peers/cache-view.ts';
 import type { CacheViews } from '../peers/cache-views.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
+import type { MovedCaches } from '../peers/moved-caches.ts';
 import type { CrStatesView, PublishedCache } from './cr-states.ts';
 
 /** Selects the verdicts that other monitors get in distributed mode. */
@@ -34,27 +36,33 @@ export function crStatesViews(
   combined: CombinedStates,
   group: GroupVerdicts | null,
   newNames: () => NewNames = () => [],
+  movingFrom: MovedCaches['movingFrom'] = new Map(),
 ): CrStatesViews {
   const all = viewOf(() => withFormerNames(combined, newNames()), combined.deliveryServices);
   if (group === null) {
     const forPeers = { staysForPeers: () => combined.stays(Date.now()) };
-    const raw = viewOf(() => views.sorted.map(asRaw), combined.localServices, forPeers);
+    const raw = viewOf(
+      () => views.sorted.map((view) => asRaw(view, movingFrom)),
+      combined.localServices,
+      forPeers,
+    );
     return { all, raw, local: all };
   }
   const groupCaches = (): CrStatesView['sorted'] =>
     combined.sorted.filter(({ monitored }) => group.hasGroupVerdict(monitored.name));
   return {
     all,
-    raw: viewOf(() => group.ownCaches.map(asRaw), combined.localServices),
+    raw: viewOf(() => group.ownCaches.map((view) => asRaw(view, movingFrom)), combined.localServices),
     local: viewOf(groupCaches, combined.deliveryServices),
   };
 }
 
-export const asRaw = ({ monitored, verdict, lastPollMs }: CacheView): PublishedCache => ({
-  monitored,
-  served: verdict,
-  lastPollMs,
-});
+/** The verdict on a cache that has moved is about its old endpoint until the new one has a result. */
+export function asRaw(view: CacheView, movingFrom?: MovedCaches['movingFrom']): PublishedCache {
+  const { monitored, verdict, lastPollMs, unproven } = view;
+  const polled = (unproven.length > 0 && movingFrom?.get(monitored.name)) || monitored.server;
+  return { monitored, served: verdict, lastPollMs, endpoint: endpointOf(polled) };
+}
 
 type NewNames = Iterable<readonly [former: CacheName, current: CacheName]>;
 

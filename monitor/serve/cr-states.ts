@@ -15,6 +15,8 @@ export interface PublishedCache {
   readonly served: Verdict | null;
   /** ms since the epoch, or null if never polled. */
   readonly lastPollMs: number | null;
+  /** As in `PeerVerdict`. Only peers get it. */
+  readonly endpoint?: string;
 }
 
 /** One of the three views of `/publish/CrStates`. */
@@ -48,6 +50,7 @@ export class CrStatesWriter {
   // The values behind each entry, and where it ends. Parallel arrays are twice as quick to compare as objects.
   readonly #names: string[] = [];
   readonly #verdicts: (Verdict | null)[] = [];
+  readonly #endpoints: (string | undefined)[] = [];
   readonly #timesMs: number[] = [];
   readonly #ends: number[] = [];
 
@@ -95,16 +98,18 @@ export class CrStatesWriter {
       this.#ends[index] = end;
       oldStart = oldEnd;
     }
-    for (const kept of [this.#names, this.#verdicts, this.#timesMs, this.#ends]) kept.length = sorted.length;
+    for (const kept of [this.#names, this.#verdicts, this.#endpoints, this.#timesMs, this.#ends])
+      kept.length = sorted.length;
     parts.push(copied);
     return parts;
   }
 
   /** Returns true if an entry needs at most a new time of the same length. */
-  #isCurrent(index: number, { monitored, served, lastPollMs }: PublishedCache): boolean {
+  #isCurrent(index: number, { monitored, served, lastPollMs, endpoint }: PublishedCache): boolean {
     return (
       this.#names[index] === monitored.name &&
       this.#verdicts[index] === served &&
+      this.#endpoints[index] === endpoint &&
       (this.#timesMs[index] === NEVER_POLLED) === (lastPollMs === null)
     );
   }
@@ -112,6 +117,7 @@ export class CrStatesWriter {
   #newEntry(index: number, cache: PublishedCache): Buffer {
     this.#names[index] = cache.monitored.name;
     this.#verdicts[index] = cache.served;
+    this.#endpoints[index] = cache.endpoint;
     this.#timesMs[index] = cache.lastPollMs ?? NEVER_POLLED;
     return Buffer.from(
       headOf(cache, index, this.#hasFindings) + TIME_KEY + rfc3339(cache.lastPollMs) + ENTRY_END,
@@ -147,13 +153,18 @@ export class CrStatesWriter {
 }
 
 /** Returns the part of an entry before its poll time. */
-function headOf({ monitored, served }: PublishedCache, index: number, hasFindings: boolean): string {
+function headOf(
+  { monitored, served, endpoint }: PublishedCache,
+  index: number,
+  hasFindings: boolean,
+): string {
   const { isAvailable, ipv4Available, ipv6Available, cause } = served ?? DOWN;
   const status = statusText(served);
   const key = `${index === 0 ? '' : ','}${htmlSafeString(monitored.name)}`;
   const flags = `"isAvailable":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
   const findings = hasFindings && cause !== HEALTHY && status !== '' ? findingsText(cause) : '';
-  return `${key}:{${flags},"status":${htmlSafeString(status)},${findings}`;
+  const polled = hasFindings && endpoint ? `"endpoint":${htmlSafeString(endpoint)},` : '';
+  return `${key}:{${flags},"status":${htmlSafeString(status)},${findings}${polled}`;
 }
 
 /** Sends the same facts as the last release, so that a verdict counts alike from either. */

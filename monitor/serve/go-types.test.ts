@@ -154,6 +154,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     },
     states: states.tracked,
     views: states.views,
+    moved: states.moved,
     combined: states.combined,
     outliers: { get: () => null },
     peering: { states: peers, quorumProblem: () => null },
@@ -166,7 +167,6 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     snapshots: {
       state: () => null,
       differingFiles: [],
-      moves: { newNames: new Map(), movingFrom: () => undefined },
     },
     trafficOps: () => ({
       cdn: snapshot.cdn,

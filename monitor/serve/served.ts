@@ -8,7 +8,6 @@ import type { Settings } from '../config/settings.ts';
 import type { MonitorFacts } from '../fleet/monitor-facts.ts';
 import type { Report, ReportRequest } from '../fleet/reports/report-format.ts';
 import type { Sender } from '../fleet/reports/senders.ts';
-import type { Moves } from '../fleet/snapshot-sync/moves.ts';
 import type { SnapshotSync } from '../fleet/snapshot-sync/snapshot-sync.ts';
 import type { OtherMonitors } from '../fleet/statistics/statistics-format.ts';
 import type { RemoteDetails } from '../fleet/values/remote-details.ts';
@@ -24,6 +23,7 @@ import type { CombinedStates } from '../peers/combined-states.ts';
 import type { Decider } from '../peers/decider.ts';
 import type { ErrorOutliers } from '../peers/error-outliers.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
+import type { MovedCaches } from '../peers/moved-caches.ts';
 import type { PeerContact, PeerStates } from '../peers/peer-states.ts';
 import type { DiskWatch } from '../pipeline/disk-watch.ts';
 import type { NameStatus } from '../pipeline/followed-names.ts';
@@ -120,9 +120,8 @@ export interface Served {
   /** The versions, snapshots and refusals of other monitors. */
   readonly facts: MonitorFacts;
   readonly settings: () => Settings;
-  readonly snapshots: Pick<SnapshotSync, 'state' | 'differingFiles'> & {
-    readonly moves: Pick<Moves, 'newNames' | 'movingFrom'>;
-  };
+  readonly snapshots: Pick<SnapshotSync, 'state' | 'differingFiles'>;
+  readonly moved: Pick<MovedCaches, 'newNames' | 'movingFrom'>;
   readonly disk: Pick<DiskWatch, 'problem' | 'historyWritten'>;
   readonly names: () => NameStatus;
   readonly snapshot: () => Snapshot | null;

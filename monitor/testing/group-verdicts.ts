@@ -72,16 +72,17 @@ export function verdictsOf(
   const machine = new RecordedMachine(self);
   const loop = { isShared: true, stalls: { stretch: 1 }, findActors: () => NO_ACTORS, notifyPeers: ignore };
   const states = new TestStates({ ...loop, machine, now: clock.now });
-  const [verdicts, { combined }] = [states.decider as OpenVerdicts, states];
+  const [verdicts, { combined, moved }] = [states.decider as OpenVerdicts, states];
   states.apply(caches.health, 0);
   if (group !== apac) states.setPolledElsewhere(new Set([edge1]));
-  const older = new OlderMonitors({ verdicts });
+  const older = new OlderMonitors({ verdicts, moved });
   const reports = new ReportExchange({
     key: self,
     verdicts,
     older,
     states: states.tracked,
     combined,
+    moved,
     onStatuses: ignore,
   });
   verdicts.configure(groups.verdicts);

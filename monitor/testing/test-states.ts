@@ -12,6 +12,7 @@ import type { Response } from '../health/response.ts';
 import type { CacheView } from '../peers/cache-view.ts';
 import { type CombinedOptions, CombinedStates } from '../peers/combined-states.ts';
 import type { Decider } from '../peers/decider.ts';
+import { MovedCaches } from '../peers/moved-caches.ts';
 import { PeerRule } from '../peers/peer-rule.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 
@@ -57,6 +58,7 @@ export type DeciderKind =
 /** The way from a poll to the served verdict, without any network. */
 export class TestStates {
   readonly tracked = new CacheStates();
+  readonly moved = new MovedCaches(this.tracked);
   readonly peers: PeerStates<string>;
   readonly combined: CombinedStates;
   readonly decider: PeerRule | VerdictLoop;

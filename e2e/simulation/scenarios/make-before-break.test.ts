@@ -229,14 +229,16 @@ describe('when a whole group is out of reach', () => {
     for (const cache of its) assert.deepEqual(simulation.pollersOf(cache), ['amer-0', 'amer-1']);
   });
 
-  it('a clock that is set back does not make a group silent that answers just after it', async () => {
+  it('a clock that is set back does not make a group silent that answers just after it', async (t) => {
     const simulation = await started('All');
     const [monitor] = simulation.monitors;
     assert.ok(monitor !== undefined);
     const setMs = monitor.machine.nowMs - 3_600_000;
     monitor.read(({ ownership }) => {
-      ownership.recordReport({ kind: 'group', name: groupName('emea') }, [], setMs + 700);
-      ownership.tick(setMs + 1000);
+      const wallClock = t.mock.method(Date, 'now', () => setMs);
+      ownership.recordReport({ kind: 'group', name: groupName('emea') }, []);
+      ownership.tick();
+      wallClock.mock.restore();
       assert.deepEqual([...ownership.takeovers.silent], []);
     });
   });

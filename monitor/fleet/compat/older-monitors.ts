@@ -1,6 +1,6 @@
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.ts';
+import type { MovedCaches } from '../../peers/moved-caches.ts';
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
 import type { ObservedCache } from '../verdicts/address.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
@@ -9,7 +9,7 @@ import { OlderVerdicts, olderMonitor } from './older-verdicts.ts';
 
 export interface OlderMonitorsOptions {
   readonly verdicts: Verdicts;
-  readonly snapshots?: OtherSnapshots;
+  readonly moved: MovedCaches;
   /** A developer's monitor requests the whole CDN, because the others may run in legacy mode. */
   readonly isDeveloperMonitor?: boolean;
   /** A monotonic clock; for tests. */
@@ -41,8 +41,8 @@ export class OlderMonitors {
     answer: PeerAnswer,
     sentMs: number,
   ): Iterable<CacheName> {
-    const { verdicts, snapshots, isDeveloperMonitor, now = monotonicNow } = this.#options;
-    const { caches } = withNamesHere(answer, snapshots?.namesOf(member) ?? null);
+    const { verdicts, moved, isDeveloperMonitor, now = monotonicNow } = this.#options;
+    const caches = moved.fitted(answer.caches);
     const isCovered = (some: readonly ObservedCache[]): boolean =>
       some.some(({ name }) => answer.caches.has(name));
     // Only a monitor in legacy mode answers for every cachegroup.
@@ -60,7 +60,7 @@ export class OlderMonitors {
     const monitors = group === verdicts.known.self.group ? [observer] : [observer, olderMonitor(group)];
     verdicts.run({ kind: 'heard', monitors, timeMs: atMs });
     const observations: Observed[] = [];
-    for (const [cacheName, { lastPollMs, ...verdict }] of answer) {
+    for (const [cacheName, { lastPollMs, endpoint: _, ...verdict }] of answer) {
       const cache = verdicts.known.caches.get(cacheName);
       if (cache === undefined) continue;
       observations.push(

@@ -3,7 +3,7 @@ import type { MonitorName } from '../../../common/ids.ts';
 import { someNames } from '../../../common/message-text.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
-import { type OtherSnapshots, withNamesHere } from '../../peers/other-snapshots.ts';
+
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../../peers/peer-states.ts';
 import { Quorum } from '../../peers/quorum.ts';
@@ -24,7 +24,7 @@ const MAX_NAMES = 10;
 
 export interface PeeringOptions extends Pick<PeerPollerOptions, 'sendsReports'> {
   readonly userAgent: string;
-  readonly snapshots?: OtherSnapshots;
+  readonly fitted?: (answer: PeerAnswer, peer: MonitorName) => PeerAnswer;
   /** A different value on each monitor, so that they do not all poll at the same moments. */
   readonly seed: string;
   readonly onEvent: (event: AvailabilityEvent) => void;
@@ -69,7 +69,7 @@ export class Peering {
     const { userAgent, seed, sendsReports, onEvent, onEtag, onFault } = options;
     this.states = new PeerStates(PEERS, onEvent);
     this.#options = options;
-    this.#fitted = (answer, peer) => withNamesHere(answer, options.snapshots?.namesOf(peer) ?? null);
+    this.#fitted = options.fitted ?? ((answer) => answer);
     const client = new HttpClient(LISTENER_TIMEOUTS);
     this.#poller = new PeerPoller({
       userAgent,

@@ -2,7 +2,7 @@ import { type CacheName, cacheName } from '../../../common/ids.ts';
 import { isAhead } from '../../../common/snapshot/cr-config.ts';
 import { isMassLoss } from '../../../common/snapshot/guards/shrink-guard.ts';
 import { type CacheServer, parseServerStatus, type Snapshot } from '../../../common/snapshot/monitoring.ts';
-import { withOtherStatuses } from '../../peers/other-snapshots.ts';
+import { withOtherStatuses } from '../../peers/other-statuses.ts';
 import type { Report, ReportRequest, SnapshotStatuses } from './report-format.ts';
 
 type Servers = Snapshot['monitoring']['caches'];

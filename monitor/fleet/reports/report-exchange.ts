@@ -4,7 +4,7 @@ import type { CacheView } from '../../peers/cache-view.ts';
 import { clockShiftMs } from '../../peers/clock-shift.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
-import type { OtherSnapshots } from '../../peers/other-snapshots.ts';
+import type { MovedCaches } from '../../peers/moved-caches.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import { byName } from '../verdicts/messages.ts';
@@ -27,7 +27,7 @@ export interface ReportExchangeOptions {
   readonly older: Pick<OlderMonitors, 'reader'>;
   readonly states: Pick<CacheStates, 'adoptHoldsOf' | 'lastPollMs'>;
   readonly combined: Pick<CombinedStates, 'stays' | 'reviewMinimums'>;
-  readonly snapshots?: OtherSnapshots;
+  readonly moved: MovedCaches;
   /** As in `OwnVerdicts`. */
   readonly ownCaches?: () => readonly CacheView[] | null;
   /** Returns the groups that do not respond to this monitor, or null until it has asked them. */
@@ -82,6 +82,7 @@ export class ReportExchange {
       monitor: self.name,
       key: this.senders.key,
       layout: caches.layout.hash,
+      endpoints: caches.layout.endpoints,
       ...(verdicts.isUnsure && { wantsAnswers: true }),
       ...this.statuses.dates,
     };
@@ -90,7 +91,7 @@ export class ReportExchange {
 
   /** Takes another monitor's request, and returns its report. Returns null until there is a config. */
   answer(received: ReportRequest, sender?: Sender): Report | null {
-    const { verdicts, combined, snapshots } = this.#options;
+    const { verdicts, combined, moved } = this.#options;
     const { self, roster, uplink, network, config } = verdicts.known;
     if (config === NO_CONFIG) return null;
     const request = this.sites.requestIn(received, self);
@@ -112,7 +113,8 @@ export class ReportExchange {
     const report = {
       version: 1,
       cdn: config.cdn,
-      snapshotId: snapshots?.id,
+      snapshotId: moved.snapshotId,
+      endpoints: verdicts.known.caches.layout.endpoints,
       ...writer.write(),
       ...(request.isWhole && { unreached: writer.monitors.map((one) => this.unreachedBy(one)) }),
       ...(request.isWhole && { keyHash: this.senders.keyHash, uplink: uplink.own, hasDefaults: true }),
@@ -140,7 +142,7 @@ export class ReportExchange {
     sentMs: number,
     arrivedMs: number,
   ): () => ReadonlyMap<CacheName, GroupFinding> {
-    const { verdicts, older, states, combined, snapshots, onStatuses } = this.#options;
+    const { verdicts, older, states, combined, moved, onStatuses } = this.#options;
     const { known } = verdicts;
     const report = this.sites.receive(group, received, sentMs);
     for (const [asker, ageMs] of report.askedBy ?? [])
@@ -164,8 +166,7 @@ export class ReportExchange {
     verdicts.run({ kind: 'monitors', news: reader.news });
     this.#clocks.set(known.roster.find(sender) ?? sender, clock);
 
-    const fullName = report.site ? `${report.site.name}/${name.split('/').at(-1)}` : name;
-    const { rows, summaries } = reader.read(snapshots?.namesOf(fullName, report.snapshotId) ?? null);
+    const { rows, summaries } = reader.read(moved);
     const polled = reader.polledIn({ rows, summaries });
     for (const { caches, observation } of rows)
       if (observation.result === 'unhealthy')

@@ -7,7 +7,7 @@ import { readCopy } from '../../api/reader.ts';
 import { HEALTHY } from '../../health/cause.ts';
 import { receivedCause } from '../../health/explain.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
-import type { NameHere } from '../../peers/other-snapshots.ts';
+import type { MovedCaches } from '../../peers/moved-caches.ts';
 import type { ObservedCache } from '../verdicts/address.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Layout } from '../verdicts/layout.ts';
@@ -91,28 +91,29 @@ export class ReceivedReport {
     this.#verdicts = report.verdicts.map((row) => readVerdict(row, shiftMs));
   }
 
-  /** Returns the rows and the summaries that are about caches of this monitor's snapshot. */
-  read(nameHere: NameHere | null): Reported {
+  /** Returns the rows and the summaries that are about the caches, addresses and ports of this monitor. */
+  read(moved: MovedCaches): Reported {
     const { caches, self } = this.#known;
+    const { endpoints, layout } = this.#report;
     const rows: Observed<ObservedCache>[] = [];
     const summaries: Summarized[] = [];
-    for (const [name, family, some] of this.#report.caches) {
-      const ownName = nameHere === null ? cacheName(name) : nameHere(cacheName(name));
-      const cache = ownName === null ? undefined : caches.get(ownName);
-      if (cache !== undefined) for (const row of some) rows.push(this.#observed([cache], family, row));
-    }
     // A new snapshot may have arrived since the request.
-    const isSameLayout = this.#report.layout === caches.layout.hash;
-    for (const [family, row, runs] of isSameLayout ? (this.#report.summaries ?? []) : []) {
+    const isSame = endpoints === caches.layout.endpoints;
+    const counts = ({ name }: ObservedCache, family: Family, endpoint?: string): boolean =>
+      isSame || ((endpoint !== undefined || endpoints === undefined) && moved.counts(name, endpoint, family));
+    for (const [name, family, some, endpoint] of this.#report.caches) {
+      const cache = caches.get(moved.nameHere(cacheName(name)));
+      if (cache === undefined || !counts(cache, family, endpoint)) continue;
+      for (const row of some) rows.push(this.#observed([cache], family, row));
+    }
+    const allCount = isSame || (endpoints === undefined && moved.recent.size === 0);
+    for (const [family, row, runs] of layout === caches.layout.hash ? (this.#report.summaries ?? []) : []) {
       const observed = this.#observed([], family, row);
       const { observation, isLastState } = observed;
-      if (nameHere === null && isRoutine(observation) && observation.observer.sharesPaths && !isLastState)
+      if (allCount && isRoutine(observation) && observation.observer.sharesPaths && !isLastState)
         summaries.push({ runs, family, observation });
       else
-        rows.push({
-          ...observed,
-          caches: caches.layout.cachesIn(runs).filter(({ name }) => nameHere?.(name) !== null),
-        });
+        rows.push({ ...observed, caches: caches.layout.cachesIn(runs).filter((one) => counts(one, family)) });
     }
     return {
       rows: rows.filter(

@@ -1,5 +1,6 @@
 /** Writes what this monitor knows into a report. */
 
+import { endpointOf } from '../../../common/snapshot/cache-identity.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { FLAGS } from '../../api/observations-route.ts';
 import { HEALTHY } from '../../health/cause.ts';
@@ -48,6 +49,7 @@ export class ReportWriter {
   readonly #wanted: ReadonlySet<Observer>;
   readonly #monitors: Map<Observer, number>;
   readonly #hasSummaries: boolean;
+  readonly #namesEndpoints: boolean;
   /** Monitors that fail alike share a row. Keyed by its JSON. */
   readonly #verdicts = new Map<string, { readonly row: VerdictRow; readonly index: number }>();
   readonly #verdictIndexes = new Map<Verdict, number>();
@@ -69,7 +71,8 @@ export class ReportWriter {
     );
     this.#wanted = new Set([self, ...others]);
     this.#monitors = new Map([self, ...others].map((monitor, index) => [monitor, index]));
-    this.#hasSummaries = request.layout === caches.layout.hash;
+    this.#namesEndpoints = (request.endpoints ?? caches.layout.endpoints) !== caches.layout.endpoints;
+    this.#hasSummaries = request.layout === caches.layout.hash && !this.#namesEndpoints;
   }
 
   write(): Pick<Report, 'timeMs' | 'cursor' | 'monitors' | 'verdicts' | 'caches' | 'layout' | 'summaries'> {
@@ -151,7 +154,11 @@ export class ReportWriter {
     const { row, by } = decision;
     if (isWhole && by !== null && (row === 'unknown' || (outlastsPoller(by) && !observations.includes(by))))
       sent.push(this.#rowOf(by, FLAGS.LAST_STATE));
-    if (sent.length > 0) this.#rows.push([cache.name, address.family, sent]);
+    if (sent.length === 0) return;
+    const cacheRow = [cache.name, address.family, sent] as const;
+    this.#rows.push(
+      this.#namesEndpoints ? [...cacheRow, endpointOf(cache.state.monitored.server)] : cacheRow,
+    );
   }
 
   /** Returns how an observation goes into the report, or null if it stays out. */

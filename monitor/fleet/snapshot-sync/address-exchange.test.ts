@@ -115,10 +115,7 @@ describe('monitors that do not poll a cache', () => {
     const fleet = await fleetOf([HERE, { ...ELSEWHERE, zone: { 'e0.test': [B] } }]);
     fleet.alive.clear();
     await fleet.pass(5000);
-    assert.deepEqual(
-      [fleet.polled(), fleet.monitors[1]?.exchange.polledElsewhereBy('tm-0')],
-      [[A, A], undefined],
-    );
+    assert.deepEqual(fleet.polled(), [A, A]);
   });
 
   it('do not flap if they must try by themselves behind a firewall', async () => {
@@ -177,7 +174,7 @@ describe('a monitor that polls a cache', () => {
         assert.deepEqual(fleet.polled(), [A, B, A, B]);
       });
 
-  it('ignores another monitor that polls a parking page, even if the cache is dead', async () => {
+  it('does not follow another monitor to a parking page, even if the cache is dead', async () => {
     const fleet = await fleetOf([HERE, HERE]);
     await fleet.pass(5000);
     fleet.alive.add(PARKING).delete(A);
@@ -185,7 +182,7 @@ describe('a monitor that polls a cache', () => {
     await fleet.restart(1);
     await fleet.pass(15_000);
     const [first] = fleet.monitors;
-    assert.deepEqual([first?.polled, first?.exchange.polledElsewhereBy('tm-1')], [[A], new Set(['e0.test'])]);
+    assert.deepEqual(first?.polled, [A]);
   });
 
   it("does not revive a deleted cache with a search domain's wildcard if it starts without data", async () => {
@@ -210,15 +207,11 @@ describe('a monitor that polls a cache', () => {
     assert.deepEqual(fleet.polled(), [B, B]);
   });
 
-  it('follows the others from behind a firewall, and counts their results meanwhile', async () => {
+  it('follows the others from behind a firewall', async () => {
     const fleet = await fleetOf([HERE, { ...HERE, isFirewalled: true }]);
     fleet.zone['e0.test'] = [B];
     fleet.alive.add(B);
-    for (let ms = 0; ms < 13_000; ms += STEP_MS) {
-      await fleet.pass(STEP_MS);
-      if (fleet.polled()[1] === A)
-        assert.equal(fleet.monitors[1]?.exchange.polledElsewhereBy('tm-0'), undefined);
-    }
+    await fleet.pass(13_000);
     assert.deepEqual(fleet.polled(), [B, B]);
   });
 
@@ -230,19 +223,12 @@ describe('a monitor that polls a cache', () => {
   });
 
   for (const site of ['', 'london/'])
-    it(`${site && 'in a site '}ignores and names a monitor with another address, until its own address fails`, async () => {
+    it(`${site && 'in a site '}names a monitor with another address, until its own address fails`, async () => {
       const fleet = await fleetOf([HERE, { ...HERE, zone: { 'e0.test': [B] } }], site);
       const [first] = fleet.monitors;
       fleet.alive.add(B);
       await fleet.pass(15_000);
-      const ignored = () => ['tm-1', 'paris/tm-1'].map((name) => first?.exchange.polledElsewhereBy(name));
-      assert.deepEqual(
-        [fleet.polled(), ignored()],
-        [
-          [A, B],
-          [new Set(['e0.test']), undefined],
-        ],
-      );
+      assert.deepEqual(fleet.polled(), [A, B]);
       assert.match(
         first?.lines.join() ?? '',
         new RegExp(`e0.test is at ${A} here, and at ${B} on ${site}tm-1;`),
@@ -250,13 +236,7 @@ describe('a monitor that polls a cache', () => {
       assert.equal(first?.exchange.isStarting([], false, fleet.timers.now()), false);
       fleet.alive.delete(A);
       await fleet.pass(4000);
-      assert.deepEqual(
-        [fleet.polled(), ignored()],
-        [
-          [B, B],
-          [undefined, undefined],
-        ],
-      );
+      assert.deepEqual(fleet.polled(), [B, B]);
     });
 });
 

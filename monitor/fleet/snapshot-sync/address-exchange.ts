@@ -18,7 +18,7 @@ type Rows = AddressState['disputes'][number]['names'];
 type Contacts = readonly Pick<Contact, 'state' | 'outcome'>[];
 
 /**
- * Tells the address book where other monitors poll the caches that are listed by name. Each monitor compares its table
+ * Offers the address book the addresses that other monitors have for a name, and shows where they differ. Each monitor compares its table
  * with those of its contacts. It lists the names that differ with the results of its trials, and all pass these lists on.
  */
 export class AddressExchange {
@@ -34,7 +34,6 @@ export class AddressExchange {
   /** The contacts that answer, and the IDs of their tables. */
   #users: readonly { readonly monitor: string; readonly id: string }[] = [];
   #startedMs: number | undefined;
-  #elsewhere: ReadonlyMap<string, ReadonlySet<string>> = new Map();
   /** The book's revision at the last comparison, or null if another one is due. */
   #revision: number | null = null;
 
@@ -55,16 +54,6 @@ export class AddressExchange {
     const isAwaited = (one: Contacts[number]) => one.outcome === null || this.lacksTableOf(one);
     const isOpen = this.#revision === null || this.#book.disputed.length > 0 || contacts.some(isAwaited);
     return isOpen || this.#book.isChoosing || isMoving;
-  }
-
-  /**
-   * Returns the bare names that a monitor polls at other addresses, if there are any.
-   *
-   * @param monitor only that of another site needs its site before its name
-   */
-  polledElsewhereBy(monitor: string): ReadonlySet<string> | undefined {
-    const ownSite = this.#self.slice(0, this.#self.lastIndexOf('/') + 1);
-    return this.#elsewhere.get(monitor.includes('/') ? monitor : ownSite + monitor);
   }
 
   /** Returns nothing if no cache is listed by name. */
@@ -95,8 +84,7 @@ export class AddressExchange {
     }
   }
 
-  /** Returns true if `polledElsewhereBy` has another result. */
-  tick(contacts: Contacts, nowMs: number): boolean {
+  tick(contacts: Contacts, nowMs: number): void {
     this.#startedMs ??= nowMs;
     const users = contacts.flatMap(({ state, outcome }) =>
       outcome === 'answered' && state?.addresses ? { monitor: state.monitor, id: state.addresses.id } : [],
@@ -105,18 +93,12 @@ export class AddressExchange {
       if (monitor === this.#self && names.length > 0) this.#lists.set(monitor, { names, heardMs: nowMs });
       else if (nowMs - heardMs > COPY_EXPIRY_MS && this.#lists.delete(monitor)) this.#revision = null;
     }
-    if (this.#revision === this.#book.revision && isDeepStrictEqual(users, this.#users)) return false;
+    if (this.#revision === this.#book.revision && isDeepStrictEqual(users, this.#users)) return;
     this.#revision = this.#book.revision;
     this.#users = users;
     keepOnly(this.#tables, new Set([this.#id(), ...users.map(({ id }) => id)]));
     this.#book.compare(this.#sightings());
     this.#writeOwnList(nowMs);
-    const [before, elsewhere] = [this.#elsewhere, new Map<string, Set<string>>()];
-    for (const { name, monitorsElsewhere } of this.#book.disputed)
-      for (const monitor of monitorsElsewhere)
-        elsewhere.getOrInsertComputed(monitor, () => new Set()).add(bareName(name));
-    this.#elsewhere = elsewhere;
-    return !isDeepStrictEqual(before, elsewhere);
   }
 
   #id(): string {

@@ -18,8 +18,6 @@ const MAX_TRANSFER_MS = 60_000;
 /** Another monitor, with its last answer. */
 export interface Contact extends Member {
   state: SnapshotState | null;
-  /** The newest snapshot that all its verdicts fit. */
-  provenId?: string | undefined;
   /** The time at which it was found to have another snapshot than before. */
   changedMs?: number;
   /** `unknown`: it responds, but says nothing of its snapshot. Null until the first request has ended. */
@@ -118,7 +116,6 @@ export class Contacts {
     const state = typeof result === 'object' && result.cdn === this.#config.cdn ? result : null;
     contact.isRunning = false;
     contact.outcome = state !== null ? 'answered' : result === 'failed' ? result : 'unknown';
-    if (contact.outcome === 'unknown') contact.provenId = undefined;
     if (state !== null) this.#store(contact, state, nowMs);
     this.#chooseCurrent();
     this.#options.onResult(state, request, nowMs);
@@ -129,8 +126,7 @@ export class Contacts {
     const isRecent = nowMs < (contact.changedMs ?? Number.NEGATIVE_INFINITY) + this.#config.olderMoveMs;
     const isMoving = this.lacksRoute(contact) ? isRecent : state.isMoving;
     const addresses = state.addresses && { id: state.addresses.id, disputes: [] };
-    contact.state = { ...state, isMoving, addresses, caches: undefined, endpoints: undefined };
-    if (!isMoving) contact.provenId = state.id;
+    contact.state = { ...state, isMoving, addresses, caches: undefined };
   }
 
   async #fetch({ name, url }: Contact, request: StateRequest): Promise<SnapshotState> {

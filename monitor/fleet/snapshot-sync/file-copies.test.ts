@@ -5,14 +5,10 @@ import { snapshotId } from '../../../common/snapshot/guards/snapshot-id.ts';
 import { cacheServer } from '../../testing/configs.ts';
 import { COPY_EXPIRY_MS, FileCopies, ROLLOUT_MS } from './file-copies.ts';
 
-const byName = (fqdn: string) => ({ fqdn, followsDns: true as const, interfaces: [] });
-
 const FILES = {
   plain: {},
   drained: { status: 'ADMIN_DOWN' },
   moved: { port: 81 },
-  named: byName('edge.test'),
-  dotted: byName('Edge.test.'),
 };
 
 /** Returns a monitor that has had these versions of the file. */
@@ -28,8 +24,7 @@ function monitor(name: string, ...ids: (keyof typeof FILES)[]): FileCopies {
 }
 
 function ask(asking: FileCopies, asked: FileCopies, nowMs = 0): FileCopies {
-  const copy = asking.lacking(asked.state(undefined, undefined, nowMs).files ?? []);
-  asking.receive(asked.state(undefined, copy, nowMs), copy, nowMs);
+  asking.receive(asked.state(undefined, nowMs), nowMs);
   asking.expire(nowMs);
   return asking;
 }
@@ -48,16 +43,11 @@ describe("another monitor's CDN file", () => {
     assert.deepEqual(ask(monitor('a', 'drained', 'plain'), monitor('b', 'plain', 'drained')).drains, []);
   });
 
-  it('shows which caches have another port, and is reported only if it keeps differing', () => {
+  it('is reported only if it keeps differing', () => {
     const [a, b] = [monitor('a', 'plain'), monitor('b', 'moved')];
-    assert.deepEqual(ask(a, b).movedIn('moved'), new Set(['edge']));
-    assert.deepEqual(a.differing(0), []);
+    assert.deepEqual(ask(a, b).differing(0), []);
     assert.deepEqual(ask(a, b, ROLLOUT_MS).differing(ROLLOUT_MS), ['b']);
     assert.deepEqual(ask(a, monitor('b', 'plain'), 2 * ROLLOUT_MS).differing(2 * ROLLOUT_MS), []);
-  });
-
-  it('does not move a cache by adding a final dot to its name', () => {
-    assert.deepEqual(ask(monitor('a', 'named'), monitor('b', 'dotted')).movedIn('dotted'), new Set());
   });
 
   it('has the same ID whatever its date, its order and its passwords are', async () => {

@@ -1,7 +1,6 @@
-import { bareName } from '../../../common/final-dot.ts';
 import type { CacheName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
-import { endpointOf, type Servers } from '../../../common/snapshot/cache-identity.ts';
+import type { Servers } from '../../../common/snapshot/cache-identity.ts';
 import { parseServerStatus } from '../../../common/snapshot/monitoring.ts';
 import type { FileInUse, SnapshotState } from '../../api/snapshot-state-route.ts';
 
@@ -11,8 +10,6 @@ export const COPY_EXPIRY_MS = 12_000;
 /** An edit gets this long to reach all monitors, before differing copies are a problem. */
 export const ROLLOUT_MS = 20_000;
 
-type Endpoints = NonNullable<SnapshotState['endpoints']>;
-
 /** Knows the copies of the CDN file that other monitors use now. They can only add drains to the own one. */
 export class FileCopies {
   readonly #self: string;
@@ -20,9 +17,6 @@ export class FileCopies {
     null;
   /** Monitors with the same file and the same drains share an entry. */
   readonly #others = new Map<string, Omit<FileInUse, 'ageMs'> & { readonly heardMs: number }>();
-  /** Both are keyed by ID. */
-  readonly #endpoints = new Map<string, Endpoints>();
-  readonly #moved = new Map<string, ReadonlySet<CacheName>>();
   /** The own file's versions before its latest edits, which others may still have. Their drains have ended here. */
   readonly #formerIds = new Set<string>();
   #editedMs = 0;
@@ -44,7 +38,6 @@ export class FileCopies {
       (name) => isDrained(servers, name) && (kept.has(name) || isNew(name)),
     );
     this.#own = { id, servers, drains };
-    this.#moved.clear();
     keepOnly(this.#others, { has: (key) => this.#others.get(key)?.id !== id });
   }
 
@@ -72,58 +65,26 @@ export class FileCopies {
     return [...new Set(byId.values())].sort();
   }
 
-  /** Returns the caches that have another address or port in a copy, or null if that is unknown. */
-  movedIn(id: string): ReadonlySet<CacheName> | null {
-    const endpoints = this.#endpoints.get(id);
-    if (endpoints === undefined) return null;
-    const differs = ([name, endpoint]: Endpoints[number]): boolean => {
-      const server = this.#own?.servers.get(name);
-      return server !== undefined && bareEndpoint(endpointOf(server)) !== bareEndpoint(endpoint);
-    };
-    return this.#moved.getOrInsertComputed(
-      id,
-      () => new Set(endpoints.filter(differs).map(([name]) => name)),
-    );
-  }
-
-  /** Returns the ID of a copy among these whose endpoints are still unknown. */
-  lacking(files: readonly FileInUse[]): string | undefined {
-    return files.find(({ id }) => id !== this.#own?.id && !this.#endpoints.has(id))?.id;
-  }
-
-  /** Returns the copies other than `except`, and the endpoints of the copy `wanted`. */
-  state(
-    except: string | undefined,
-    wanted: string | undefined,
-    nowMs: number,
-  ): Pick<SnapshotState, 'files' | 'endpoints'> {
+  /** Returns the copies other than `except`. */
+  state(except: string | undefined, nowMs: number): Pick<SnapshotState, 'files'> {
     if (this.#own === null) return {};
-    const { id, drains, servers } = this.#own;
+    const { id, drains } = this.#own;
     const others = [...this.#others.values()].map(({ heardMs, ...one }) => ({
       ...one,
       ageMs: Math.round(nowMs - heardMs),
     }));
     return {
       files: [{ id, drains, monitor: this.#self, ageMs: 0 }, ...others].filter((one) => one.id !== except),
-      endpoints:
-        wanted === id
-          ? [...servers].map(([name, one]) => [name, endpointOf(one)])
-          : this.#endpoints.get(wanted ?? ''),
     };
   }
 
-  receive(
-    { files = [], endpoints }: Pick<SnapshotState, 'files' | 'endpoints'>,
-    wanted: string | undefined,
-    sentMs: number,
-  ): void {
+  receive({ files = [] }: Pick<SnapshotState, 'files'>, sentMs: number): void {
     for (const { id, monitor, drains, ageMs } of files) {
       const [key, heardMs] = [JSON.stringify([id, drains]), sentMs - ageMs];
       const isOther = id !== this.#own?.id && monitor !== this.#self;
       if (isOther && heardMs > (this.#others.get(key)?.heardMs ?? sentMs - COPY_EXPIRY_MS))
         this.#others.set(key, { id, monitor, drains, heardMs });
     }
-    if (wanted !== undefined && endpoints !== undefined) this.#endpoints.set(wanted, endpoints);
   }
 
   /** Forgets the copies of monitors that are gone. */
@@ -131,16 +92,11 @@ export class FileCopies {
     for (const [key, { heardMs }] of this.#others)
       if (nowMs - heardMs > COPY_EXPIRY_MS) this.#others.delete(key);
     const ids = new Set([...this.#others.values()].map(({ id }) => id));
-    keepOnly(this.#endpoints, ids);
-    keepOnly(this.#moved, ids);
     for (const id of this.#formerIds)
       if (!ids.has(id) && nowMs - this.#editedMs > ROLLOUT_MS) this.#formerIds.delete(id);
     this.#differSinceMs = this.hasOthers ? (this.#differSinceMs ?? nowMs) : null;
   }
 }
-
-/** The endpoint of a cache that follows DNS starts with its name. */
-const bareEndpoint = (endpoint: string): string => endpoint.replace(/^\S+/, bareName);
 
 const isDrained = (servers: Servers, name: CacheName): boolean =>
   parseServerStatus(servers.get(name)?.status ?? '') === 'ADMIN_DOWN';

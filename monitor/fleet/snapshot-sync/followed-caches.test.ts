@@ -37,14 +37,4 @@ describe('the followed caches', () => {
       assert.throws(() => followed.receive(2, { names: [cacheName('x')], servers, cachegroups: [] }));
     assert.equal(followed.follow(first), first);
   });
-
-  it('have moved only for older snapshots, and not because of a date that was corrected', () => {
-    const followed = after(first, dated(2, a, moved), dated(3, a, moved));
-    assert.deepEqual(
-      [a, b].map(({ name }) => followed.movedSince(1)?.(name)),
-      [false, true],
-    );
-    assert.equal(followed.movedSince(2), null);
-    assert.equal(after(first, dated(999, a, moved), dated(3, a, moved)).movedSince(4), null);
-  });
 });

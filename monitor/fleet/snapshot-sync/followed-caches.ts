@@ -74,12 +74,6 @@ export class FollowedCaches {
       : this.#noteChanges(before, caches);
   }
 
-  /** Returns a test for the caches that have moved since a date, or null if none has. */
-  movedSince(date: number): ((cache: CacheName) => boolean) | null {
-    const hasAny = date < this.changedDate && this.#movedDates.size > 0;
-    return hasAny ? (cache) => (this.#movedDates.get(cache) ?? date) > date : null;
-  }
-
   /** Returns what a monitor with the snapshot of this date needs to follow. */
   changesSince(date: number): ChangedCaches {
     const { caches, cachegroups } = this.#applied;

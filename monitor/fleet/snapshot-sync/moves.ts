@@ -1,8 +1,10 @@
 import type { CacheName } from '../../../common/ids.ts';
+import { keepOnly } from '../../../common/maps.ts';
 import type { Servers } from '../../../common/snapshot/cache-identity.ts';
 import type { CacheServer, Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { Decider } from '../../peers/decider.ts';
+import type { MovedCaches } from '../../peers/moved-caches.ts';
 import type { Pace } from '../verdicts/pace.ts';
 import type { CacheChanges } from './followed-caches.ts';
 
@@ -14,11 +16,28 @@ const NEW_NAMES_MS = 5000;
 
 export interface MovesOptions {
   readonly decider: Pick<Decider, 'views' | 'dropUnproven'>;
+  readonly moved: MovedCaches;
   readonly pollSoon: (cache: CacheName, family: Family) => void;
   /** Returns true if other monitors should get more time to follow. */
   readonly awaitsOthers: (waitedMs: number) => boolean;
   readonly pace: () => Pace;
   readonly onEnd: () => void;
+}
+
+/** How long a move may take, and how long monitors that name no endpoint may still poll the old one. */
+export interface MoveTimes {
+  readonly limitMs: number;
+  readonly unsureMs: number;
+}
+
+/** A snapshot that routers do not get yet. */
+interface Step {
+  snapshot: Snapshot;
+  readonly sinceMs: number;
+  readonly limitMs: number;
+  readonly hasRenames: boolean;
+  /** The caches that it moves, each with its record from before. */
+  moved: ReadonlyMap<CacheName, CacheServer>;
 }
 
 /**
@@ -29,74 +48,99 @@ export class Moves {
   /** The snapshot for routers. */
   published: Snapshot | null = null;
   readonly #options: MovesOptions;
-  readonly #moving = new Map<CacheName, { readonly from: CacheServer; polledOver?: Family }>();
-  #newNames: ReadonlyMap<CacheName, CacheName> = new Map();
-  #renamedMs = Number.NEGATIVE_INFINITY;
-  #latest: Snapshot | null = null;
-  #wait: { readonly sinceMs: number; readonly limitMs: number } | null = null;
+  /** At most two. The second takes all later changes, so that they cannot put the first one off. */
+  #steps: Step[] = [];
+  readonly #polledOver = new Map<CacheName, Family>();
+  /** The ends of the entries in `newNames` and `recent` of `MovedCaches`. */
+  readonly #formerUntilMs = new Map<CacheName, number>();
+  readonly #recentUntilMs = new Map<CacheName, number>();
 
   constructor(options: MovesOptions) {
     this.#options = options;
   }
 
   get isRunning(): boolean {
-    return this.#wait !== null;
+    return this.#steps.length > 0;
   }
 
   get hasUnproven(): boolean {
-    return [...this.#moving.keys()].some((name) => this.#options.decider.views.get(name)?.unproven.length);
+    return this.#options.moved.movingFrom.keys().some((name) => this.#isUnproven(name));
   }
 
-  /** The current name of each cache that was renamed lately, keyed by its former names. A change makes a new map. */
-  get newNames(): ReadonlyMap<CacheName, CacheName> {
-    return this.#newNames;
-  }
-
-  /** Returns the published record of a cache that is moving. */
-  movingFrom(cache: CacheName): CacheServer | undefined {
-    return this.#moving.get(cache)?.from;
-  }
-
-  /** @param limitMs returns the time in which the first results of moved caches normally arrive */
   apply(
     snapshot: Snapshot,
     servers: Servers,
-    { moved, newNames }: CacheChanges,
-    limitMs: () => number,
+    changes: CacheChanges,
+    times: () => MoveTimes,
     nowMs: number,
   ): void {
-    const names = [...this.#newNames, ...newNames].map(
-      ([old, name]) => [old, newNames.get(name) ?? name] as const,
-    );
-    this.#newNames = new Map(names.filter(([old, name]) => servers.has(name) && !servers.has(old)));
-    for (const [old, name] of newNames) {
-      const from = this.movingFrom(old);
-      if (from !== undefined) this.#moving.set(name, { from });
-      this.#renamedMs = nowMs;
+    const [{ moved }, { newNames }] = [this.#options, changes];
+    const renamed = (name: CacheName): CacheName => newNames.get(name) ?? name;
+    const names = [...moved.newNames, ...newNames].map(([old, name]) => [old, renamed(name)] as const);
+    moved.newNames = new Map(names.filter(([old, name]) => servers.has(name) && !servers.has(old)));
+    for (const old of newNames.keys()) this.#formerUntilMs.set(old, nowMs + FORMER_NAMES_MS);
+    for (const step of this.#steps)
+      step.moved = new Map(Array.from(step.moved, ([name, from]) => [renamed(name), from]));
+    if (changes.moved.size + newNames.size > 0) {
+      const [{ limitMs, unsureMs }, [first, second]] = [times(), this.#steps];
+      const hasRenames = newNames.size > 0 || second?.hasRenames === true;
+      const all = new Map([...changes.moved, ...(second?.moved ?? [])]);
+      this.#steps = [
+        ...(first ? [first] : []),
+        { snapshot, sinceMs: nowMs, limitMs, hasRenames, moved: all },
+      ];
+      for (const name of changes.moved.keys()) {
+        this.#recentUntilMs.set(name, nowMs + unsureMs);
+        this.#polledOver.delete(name);
+        moved.recent.add(name);
+      }
     }
-    for (const [name, from] of moved) this.#moving.set(name, { from: this.movingFrom(name) ?? from });
-    if (moved.size + newNames.size > 0) this.#wait = { sinceMs: nowMs, limitMs: limitMs() };
-    this.#latest = snapshot;
-    if (this.#wait === null) this.published = snapshot;
+    const last = this.#steps.at(-1);
+    if (last === undefined) this.published = snapshot;
+    else last.snapshot = snapshot;
+    this.#listMoving();
   }
 
   tick(nowMs: number, wallMs: number): void {
-    const { decider, pollSoon, awaitsOthers, pace, onEnd } = this.#options;
-    if (this.#newNames.size > 0 && nowMs - this.#renamedMs > FORMER_NAMES_MS) this.#newNames = new Map();
-    if (this.#wait === null) return;
-    for (const [name, move] of this.#moving) {
+    const { decider, moved, pollSoon, awaitsOthers, pace, onEnd } = this.#options;
+    for (const name of expired(this.#recentUntilMs, nowMs)) moved.recent.delete(name);
+    if (expired(this.#formerUntilMs, nowMs).length > 0)
+      moved.newNames = new Map([...moved.newNames].filter(([old]) => this.#formerUntilMs.has(old)));
+    const [step, next] = this.#steps;
+    if (step === undefined) return;
+    for (const name of moved.movingFrom.keys()) {
       const [family] = decider.views.get(name)?.unproven ?? [];
-      if (family === undefined || family === move.polledOver) continue;
-      move.polledOver = family;
+      if (family === undefined || family === this.#polledOver.get(name)) continue;
+      this.#polledOver.set(name, family);
       pollSoon(name, family);
     }
-    if (nowMs - this.#renamedMs < NEW_NAMES_MS) return;
-    const waitedMs = nowMs - this.#wait.sinceMs;
-    if (waitedMs < pace().longer(this.#wait.limitMs) && (this.hasUnproven || awaitsOthers(waitedMs))) return;
-    for (const name of this.#moving.keys()) decider.dropUnproven(name, wallMs);
-    this.#moving.clear();
-    this.#wait = null;
-    this.published = this.#latest;
+    const waitedMs = nowMs - step.sinceMs;
+    if (step.hasRenames && waitedMs < NEW_NAMES_MS) return;
+    const ending = [...step.moved.keys()].filter((name) => !next?.moved.has(name));
+    const isAwaited = ending.some((name) => this.#isUnproven(name)) || awaitsOthers(waitedMs);
+    if (isAwaited && waitedMs < pace().longer(step.limitMs)) return;
+    for (const name of ending) decider.dropUnproven(name, wallMs);
+    this.#steps.shift();
+    this.published = step.snapshot;
+    this.#listMoving();
     onEnd();
   }
+
+  #isUnproven(name: CacheName): boolean {
+    return Boolean(this.#options.decider.views.get(name)?.unproven.length);
+  }
+
+  #listMoving(): void {
+    const { movingFrom } = this.#options.moved;
+    movingFrom.clear();
+    for (const step of this.#steps) for (const [name, from] of step.moved) movingFrom.getOrInsert(name, from);
+    keepOnly(this.#polledOver, movingFrom);
+  }
+}
+
+/** Removes the entries whose time is up, and returns their names. */
+function expired(untilMs: Map<CacheName, number>, nowMs: number): readonly CacheName[] {
+  const names = [...untilMs.keys().filter((name) => (untilMs.get(name) ?? 0) < nowMs)];
+  for (const name of names) untilMs.delete(name);
+  return names;
 }

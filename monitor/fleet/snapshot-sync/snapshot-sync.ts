@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { bareName } from '../../../common/final-dot.ts';
 import type { CacheName } from '../../../common/ids.ts';
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
 import { counted, someNames } from '../../../common/message-text.ts';
@@ -9,7 +8,7 @@ import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
 import { monotonicClock as clock } from '../../../common/time.ts';
 import type { ChangedCaches, SnapshotState, StateRequest } from '../../api/snapshot-state-route.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
-import { type NameHere, type OtherSnapshots, withOtherStatuses } from '../../peers/other-snapshots.ts';
+import { withOtherStatuses } from '../../peers/other-statuses.ts';
 import type { AddressBook } from '../../pipeline/names/address-book.ts';
 import type { Tester } from '../../pipeline/names/known-name.ts';
 import type { Links } from '../links/links.ts';
@@ -18,7 +17,7 @@ import { AddressExchange } from './address-exchange.ts';
 import { type Contact, Contacts, PAUSES_MS } from './contacts.ts';
 import { FileCopies } from './file-copies.ts';
 import { FollowedCaches } from './followed-caches.ts';
-import { Moves, type MovesOptions } from './moves.ts';
+import { Moves, type MovesOptions, type MoveTimes } from './moves.ts';
 import { SharedTrial } from './shared-trial.ts';
 import type { TrySample } from './trial-polls.ts';
 
@@ -35,7 +34,7 @@ const FOLLOW_MS = 5000;
 
 const MAX_REMEMBERED_NEWS = 1000;
 
-export interface SnapshotSyncOptions extends Pick<MovesOptions, 'decider' | 'pollSoon' | 'pace'> {
+export interface SnapshotSyncOptions extends Pick<MovesOptions, 'decider' | 'moved' | 'pollSoon' | 'pace'> {
   /** As `monitor` in `SnapshotState`. */
   readonly self: string;
   readonly isDistributed: boolean;
@@ -62,8 +61,7 @@ export interface SnapshotSyncOptions extends Pick<MovesOptions, 'decider' | 'pol
  * Connects the parts of this folder, which keep the monitors of a CDN on one snapshot. See
  * docs/concepts/changed-ports-and-names.md.
  */
-export class SnapshotSync implements OtherSnapshots {
-  id = '';
+export class SnapshotSync {
   readonly trial: SharedTrial;
   readonly moves: Moves;
   readonly #options: SnapshotSyncOptions;
@@ -113,6 +111,11 @@ export class SnapshotSync implements OtherSnapshots {
     });
   }
 
+  /** The `snapshotId` whose caches this monitor follows. */
+  get id(): string {
+    return this.#options.moved.snapshotId;
+  }
+
   /** Returns this monitor's snapshot with the newer caches or the drains of other monitors. */
   follow(snapshot: Snapshot): Snapshot {
     const { isFromFile, caches } = snapshot.monitoring;
@@ -132,13 +135,14 @@ export class SnapshotSync implements OtherSnapshots {
     const changes = this.#caches.apply(snapshot, monitoring);
     this.#fetchMs = fetchMs(monitoring.caches.size);
     this.#cdn = snapshot.crConfig.stats.CDN_name ?? '';
-    this.id = this.#files === null ? String(this.#caches.date) : snapshotId(snapshot);
+    this.#options.moved.snapshotId = this.#files === null ? String(this.#caches.date) : snapshotId(snapshot);
     // Each of two IP families needs a turn and a timeout, and the news may pass through a third group.
-    const limitMs = (): number => {
+    const times = (): MoveTimes => {
       const timeoutMs = targets.reduce((most, one) => Math.max(most, one.timeoutMs), 0);
-      return FOLLOW_MS + 2 * (parameters.healthIntervalMs + timeoutMs) + parameters.peerIntervalMs;
+      const unsureMs = FOLLOW_MS + 2 * parameters.healthIntervalMs;
+      return { unsureMs, limitMs: unsureMs + 2 * timeoutMs + parameters.peerIntervalMs };
     };
-    this.moves.apply(snapshot, monitoring.caches, changes, limitMs, clock.now());
+    this.moves.apply(snapshot, monitoring.caches, changes, times, clock.now());
     return changes.newNames;
   }
 
@@ -206,23 +210,8 @@ export class SnapshotSync implements OtherSnapshots {
     return contacts.length === 0 || contacts.some(isGo) ? 'unconfirmed' : 'elsewhere';
   }
 
-  namesOf(monitor: string, id = this.#contacts.get(monitor)?.provenId): NameHere | null {
-    const { moves } = this;
-    const hasMoved = id === undefined ? null : this.#movedSince(id);
-    const elsewhere = this.#addresses.polledElsewhereBy(monitor);
-    if (hasMoved === null && moves.newNames.size === 0 && elsewhere === undefined) return null;
-    return (theirName) => {
-      const name = moves.newNames.get(theirName) ?? theirName;
-      // In legacy mode, the verdict that a moving cache keeps may be that of a peer.
-      const isBridged = !this.#options.isDistributed && moves.movingFrom(name) !== undefined;
-      const server = elsewhere && this.#options.decider.views.get(name)?.monitored.server;
-      const isElsewhere = server?.followsDns && elsewhere?.has(bareName(server.fqdn));
-      return (hasMoved?.(name) || isElsewhere) && !isBridged ? null : name;
-    };
-  }
-
   /** Answers a request to `/api/snapshot-state`. Returns null until there is a plan. */
-  state({ id, trial, news, since, copy, table }: StateRequest): SnapshotState | null {
+  state({ id, trial, news, since, table }: StateRequest): SnapshotState | null {
     if (this.id === '') return null;
     if (news !== undefined && news !== this.#ownNews && this.#remember(news)) this.#hurry();
     return {
@@ -234,14 +223,14 @@ export class SnapshotSync implements OtherSnapshots {
       isMoving: this.moves.hasUnproven,
       trial: this.trial.state(trial),
       caches: since === undefined ? undefined : this.#caches.changesSince(Number(since)),
-      ...this.#files?.state(id, copy, clock.now()),
+      ...this.#files?.state(id, clock.now()),
       addresses: this.#addresses.state(table !== undefined, clock.now()),
     };
   }
 
   #tick(nowMs: number): void {
     const { trial, moves } = this;
-    if (this.#addresses.tick(this.#contacts.current, nowMs)) this.#options.onMoved();
+    this.#addresses.tick(this.#contacts.current, nowMs);
     const ofFile = `${this.id} ${this.#caches.date} ${this.#addresses.news}`;
     const version = this.#files === null ? this.#caches.changedDate : ofFile;
     const news = trial.id === undefined ? `${version}` : `${version} ${trial.id} ${trial.failure === null}`;
@@ -256,18 +245,17 @@ export class SnapshotSync implements OtherSnapshots {
   }
 
   #pauseMs(contact: Contact): number {
-    const { state, outcome, provenId = this.id } = contact;
+    const { state, outcome } = contact;
     if (outcome === 'unknown') return PAUSES_MS.calm;
     const lacksTable = outcome === 'answered' && this.#addresses.lacksTableOf(contact);
     if (clock.now() < this.#hurriesUntilMs || lacksTable) return this.#options.pace().longer(PAUSES_MS.news);
-    const differs = this.#isAhead(state) || this.#movedSince(provenId) !== null || this.#files?.hasOthers;
+    const differs = this.#isAhead(state) || this.#files?.hasOthers;
     return outcome === 'failed' || differs || this.trial.id !== undefined || this.#addresses.news !== ''
       ? PAUSES_MS.differing
       : PAUSES_MS.calm;
   }
 
   #startRequest(contact: Contact): StateRequest {
-    const { state } = contact;
     const isOverdue = clock.now() >= (this.#behindSinceMs ?? Number.POSITIVE_INFINITY) + this.#fetchMs;
     const ahead = this.#contacts.current.filter(
       (one) => one.outcome === 'answered' && this.#isAhead(one.state),
@@ -282,14 +270,13 @@ export class SnapshotSync implements OtherSnapshots {
       trial: this.trial.id,
       news: this.#ownNews || undefined,
       since: wantsCaches ? this.id : undefined,
-      copy: this.#files?.lacking(state?.files ?? []),
       table: this.#addresses.lacksTableOf(contact) ? 'yes' : undefined,
     };
   }
 
-  #receive(state: SnapshotState, { since, copy }: StateRequest, sentMs: number): void {
+  #receive(state: SnapshotState, { since }: StateRequest, sentMs: number): void {
     const { trial, caches } = state;
-    this.#files?.receive(state, copy, sentMs);
+    this.#files?.receive(state, sentMs);
     if (state.addresses !== undefined) this.#addresses.receive(state.addresses, sentMs);
     if (trial !== undefined) this.trial.receive(trial, sentMs);
     if (trial?.isOpen && dateOfId(trial.id) > dateOfId(this.trial.id ?? this.id))
@@ -354,16 +341,6 @@ export class SnapshotSync implements OtherSnapshots {
     if (outcome !== 'answered' || state === null) return false;
     const hasApplied = state.id === this.id || dateOfId(state.id) >= this.#caches.changedDate;
     return hasApplied ? state.isMoving : waitedMs < FOLLOW_MS;
-  }
-
-  /** Returns a test for the caches that have another address or port in a snapshot, or null if none has. */
-  #movedSince(id: string): ((cache: CacheName) => boolean) | null {
-    if (id === this.id) return null;
-    if (this.#files === null) return this.#caches.movedSince(dateOfId(id));
-    // A monitor that follows Traffic Ops names its snapshot by a date, which says nothing of a file.
-    if (!Number.isNaN(dateOfId(id))) return null;
-    const moved = this.#files.movedIn(id);
-    return moved === null ? this.#caches.movedSince(0) : (cache) => moved.has(cache);
   }
 
   #hurry(): void {

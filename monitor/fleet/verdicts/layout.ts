@@ -1,18 +1,27 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
+import { endpointOf } from '../../../common/snapshot/cache-identity.ts';
 import type { ObservedCache } from './address.ts';
 import type { Runs } from './runs.ts';
+
+const hashOf = (texts: readonly string[]): string => hash('sha256', JSON.stringify(texts)).slice(0, 16);
 
 /** Numbers the caches of the CDN, so that monitors with the same `hash` can name many of them in a few bytes. */
 export class Layout {
   readonly hash: string;
   readonly #caches: readonly ObservedCache[];
+  #endpoints: string | undefined;
 
   /** Sets the `index` of each cache. Those of a cachegroup are neighbours. */
   constructor(byCachegroup: Iterable<readonly ObservedCache[]>) {
     this.#caches = [...byCachegroup].flat();
     for (const [index, cache] of this.#caches.entries()) cache.index = index;
-    const names = JSON.stringify(this.#caches.map(({ name }) => name));
-    this.hash = createHash('sha256').update(names).digest('hex').slice(0, 16);
+    this.hash = hashOf(this.#caches.map(({ name }) => name));
+  }
+
+  /** The hash of their addresses and ports. */
+  get endpoints(): string {
+    this.#endpoints ??= hashOf(this.#caches.map(({ state }) => endpointOf(state.monitored.server)));
+    return this.#endpoints;
   }
 
   cachesIn(runs: Runs): ObservedCache[] {

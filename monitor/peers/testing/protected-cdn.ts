@@ -97,7 +97,10 @@ export class TestMonitor {
   /** Its answer to `?raw`, or null while it is starting. */
   raw(nowMs: number): PeerAnswer | null {
     if (!this.states.isLocalComplete) return null;
-    const view = { sorted: this.states.sorted.map(asRaw), deliveryServices: this.combined.localServices };
+    const view = {
+      sorted: this.states.sorted.map((view) => asRaw(view)),
+      deliveryServices: this.combined.localServices,
+    };
     return { ...readPeerAnswer(new CrStatesWriter(view, true).write()), stays: this.combined.stays(nowMs) };
   }
 

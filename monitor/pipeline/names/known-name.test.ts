@@ -10,14 +10,6 @@ describe('a name', () => {
     assert.deepEqual(known.inUse, ['192.0.2.1']);
   });
 
-  it("counts another monitor's results until its address has been considered", async () => {
-    const known = new KnownName({ name: 'e.test', addresses: ['192.0.2.1'], isAbsolute: true });
-    known.sightings = [{ monitor: 'tm-2', addresses: ['192.0.2.2'], isAbsolute: true, working: null }];
-    assert.deepEqual(known.monitorsElsewhere, []);
-    await known.review('here', async () => 'works');
-    assert.deepEqual(known.monitorsElsewhere, ['tm-2']);
-  });
-
   it('has no further address after a move in both IP families is undone', () => {
     const [right, wrong] = [
       ['192.0.2.1', '2001:db8::1'],

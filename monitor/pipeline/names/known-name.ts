@@ -60,7 +60,6 @@ export class KnownName {
   #local: readonly string[] = NONE;
   /** True if the last answer has come from a search domain. */
   #isSearched = false;
-  #reviewedSightings: readonly Sighting[] = NONE;
   /** True once the address from DNS has been left for one that works, until DNS has another. */
   #isRefuted = false;
 
@@ -135,19 +134,6 @@ export class KnownName {
     return areSame(addresses, this.inUse);
   }
 
-  /** The monitors whose results do not count. They count until a review has ended, because it may choose their address. */
-  get monitorsElsewhere(): readonly string[] {
-    const { addresses: own, inUse, refusals } = this;
-    const isElsewhere = ({ addresses }: Sighting): boolean =>
-      addresses.some(
-        (one) => refusals.has(one) || (!own.includes(one) && inUse.some((mine) => isIP(mine) === isIP(one))),
-      );
-    const reviewed = new Set(this.#reviewedSightings.filter(isElsewhere).map(({ monitor }) => monitor));
-    return this.sightings
-      .filter((one) => isElsewhere(one) && reviewed.has(one.monitor))
-      .map((one) => one.monitor);
-  }
-
   receive({ addresses, isAbsolute, isLocal, failure }: Answer, nowMs: number): void {
     this.isAbsolute ||= isAbsolute;
     this.error = failure === undefined ? null : new Error(failure.error);
@@ -198,7 +184,6 @@ export class KnownName {
     this.isRefused &&= chosen.length === 0;
     this.refusals = refusals.size > 0 ? refusals : NO_REFUSALS;
     this.working = tester === 'elsewhere' ? null : chosen.filter((one) => working.includes(one));
-    this.#reviewedSightings = sightings;
   }
 
   /** A monitor without saved addresses cannot know that a deleted name has once resolved as written. */

@@ -72,8 +72,12 @@ export function createRoutes(served: Served): readonly Route[] {
     return stateBody(() => writer.write(), undefined, view === crStates.all ? routersSettleMs : settleMs);
   };
   // Traffic Router cannot use the CrConfig of a CDN file, so no client lags behind its names.
-  const crStates = crStatesViews(views, combined, served.groups, () =>
-    served.snapshot()?.monitoring.isFromFile ? [] : served.snapshots.moves.newNames,
+  const crStates = crStatesViews(
+    views,
+    combined,
+    served.groups,
+    () => (served.snapshot()?.monitoring.isFromFile ? [] : served.moved.newNames),
+    served.moved.movingFrom,
   );
   const bodiesOf = (hasFindings: boolean) => ({
     all: crStatesBody(crStates.all, hasFindings),

@@ -60,13 +60,14 @@ export class ScriptedMonitor {
     const verdicts = states.decider as OpenVerdicts;
     this.states = states;
     this.verdicts = verdicts;
-    this.older = new OlderMonitors({ verdicts, now });
+    this.older = new OlderMonitors({ verdicts, moved: states.moved, now });
     this.reports = new ReportExchange({
       key: name,
       verdicts,
       older: this.older,
       states: states.tracked,
       combined: states.combined,
+      moved: states.moved,
       onStatuses: ignore,
     });
   }

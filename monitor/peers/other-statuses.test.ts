@@ -1,21 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type CacheName, cacheName } from '../../common/ids.ts';
+import { cacheName } from '../../common/ids.ts';
 import { cacheServer, snapshotOf } from '../testing/configs.ts';
-import { withNamesHere, withOtherStatuses } from './other-snapshots.ts';
-import { answerOf } from './testing/answers.ts';
-
-describe('the answer of a peer', () => {
-  const answer = answerOf({ old: 'up 4', moved: 'up 4' });
-
-  it('is not copied if the peer has the same snapshot', () =>
-    assert.equal(withNamesHere(answer, null), answer));
-
-  it('counts for a renamed cache, but not for one that the peer polls at its old address', () => {
-    const nameHere = (name: CacheName) => (name === 'old' ? cacheName('new') : null);
-    assert.deepEqual(withNamesHere(answer, nameHere), answerOf({ new: 'up 4' }));
-  });
-});
+import { withOtherStatuses } from './other-statuses.ts';
 
 describe('a snapshot', () => {
   const snapshot = snapshotOf({ caches: [cacheServer('edge-1')] });
