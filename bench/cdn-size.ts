@@ -90,7 +90,7 @@ async function measure(world: World, measureMs: number): Promise<{ millicores: n
     fetch(`${url}/publish/CrStates`).then((one) => one.bytes()),
   );
   for (const [at, group] of lightGroups.entries())
-    repeat(INTERVAL_MS, (at * INTERVAL_MS) / OTHER_GROUPS, ended.signal, () => group.ask(url, OWN.group));
+    repeat(INTERVAL_MS, (at * INTERVAL_MS) / OTHER_GROUPS, ended.signal, () => group.ask(url));
   try {
     const pid = child.pid ?? 0;
     await sleep(measureMs);

@@ -6,8 +6,14 @@ import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import type { AssignedGroup } from '../common/assignment/document.ts';
 import { type CachegroupName, type CacheName, groupName, monitorName } from '../common/ids.ts';
-import { NEWS_ROUTE, OBSERVATIONS_ROUTE, SNAPSHOT_STATE_ROUTE, VALUES_ROUTE } from '../monitor/api/paths.ts';
-import { type Report, readReportRequest, reportPath } from '../monitor/fleet/reports/report-format.ts';
+import type { ReportedValues } from '../monitor/api/observations-route.ts';
+import { NEWS_ROUTE, OBSERVATIONS_ROUTE, SNAPSHOT_STATE_ROUTE } from '../monitor/api/paths.ts';
+import {
+  type Report,
+  type ReportRequest,
+  readReportRequest,
+  reportPath,
+} from '../monitor/fleet/reports/report-format.ts';
 import { writeValues } from '../monitor/fleet/values/values-format.ts';
 import { pathKey } from '../monitor/fleet/verdicts/paths.ts';
 import { toRuns } from '../monitor/fleet/verdicts/runs.ts';
@@ -21,7 +27,7 @@ export class LightGroup {
   readonly #name: string;
   readonly #world: World;
   readonly #cachegroups: readonly CachegroupName[];
-  readonly #caches: readonly CacheName[];
+  readonly #caches: readonly { readonly cache: CacheName; readonly index: number }[];
   readonly #runs: readonly number[];
   readonly #intervalMs: number;
   readonly #servers = Array.from({ length: MEMBERS }, (_, member) =>
@@ -31,9 +37,9 @@ export class LightGroup {
   );
   /** The monitor names it in its requests. */
   #layout: string | undefined;
-  #last = { cursor: 0, pathsMs: Number.NEGATIVE_INFINITY, valuesHash: '' };
+  #last = { cursor: 0, pathsMs: Number.NEGATIVE_INFINITY };
   /** A real group asks for values as often as it is asked. */
-  #valuesQuery: string | null = null;
+  #values: ReportRequest['values'];
 
   constructor(name: string, world: World, cachegroups: readonly CachegroupName[], intervalMs: number) {
     this.#name = name;
@@ -43,8 +49,10 @@ export class LightGroup {
     const sorted = world.caches.toSorted((a, b) => (a.name < b.name ? -1 : 1));
     const layout = [...Map.groupBy(sorted, ({ cachegroup }) => cachegroup).values()].flat();
     const own = new Set(cachegroups);
-    this.#caches = layout.flatMap(({ name, cachegroup }) => (own.has(cachegroup) ? name : []));
-    this.#runs = toRuns(layout.flatMap(({ cachegroup }, index) => (own.has(cachegroup) ? index : [])));
+    this.#caches = layout.flatMap(({ name, cachegroup }, index) =>
+      own.has(cachegroup) ? { cache: name, index } : [],
+    );
+    this.#runs = toRuns(this.#caches.map(({ index }) => index));
   }
 
   /** Returns its entry for the assignment. */
@@ -58,10 +66,10 @@ export class LightGroup {
     return { name: groupName(this.#name), cachegroups: this.#cachegroups, members };
   }
 
-  /** Sends the requests of one peer interval to a monitor of `group`. */
-  async ask(url: string, group: string): Promise<void> {
+  /** Sends the requests of one peer interval to a monitor. */
+  async ask(url: string): Promise<void> {
     const get = async (path: string) => JSON.parse(await (await fetch(url + path)).text());
-    const [layout, valuesQuery] = [this.#layout, this.#valuesQuery];
+    const [layout, values] = [this.#layout, this.#values];
     if (layout === undefined) return;
     const wantsPaths = performance.now() - this.#last.pathsMs >= PROBE_INTERVAL_MS;
     if (wantsPaths) this.#last.pathsMs = performance.now();
@@ -71,12 +79,10 @@ export class LightGroup {
       cursor: this.#last.cursor,
       layout,
       wantsPaths,
+      ...(values && { values }),
     };
+    this.#values = undefined;
     this.#last.cursor = (await get(reportPath(request))).cursor;
-    if (valuesQuery === null) return;
-    this.#valuesQuery = null;
-    const query = `group=${group}${valuesQuery}&known=${this.#last.valuesHash}`;
-    this.#last.valuesHash = (await get(`${VALUES_ROUTE}?${query}`)).hash;
   }
 
   close(): void {
@@ -110,23 +116,32 @@ export class LightGroup {
       const id = String(snapshot.stats.date);
       return JSON.stringify({ version: 1, cdn, monitor, id, changedDate: 0, isMoving: false });
     }
-    if (route !== VALUES_ROUTE) return null;
-    this.#valuesQuery = query.has('idle') ? '&idle' : '';
-    const origin = { monitor, group: this.#name, site: null, takenMs: 0, isCheck: false };
-    const rows = this.#caches.map((cache) => {
+    return null;
+  }
+
+  #valuesOf(member: number, layout: string): ReportedValues {
+    const origin = {
+      monitor: this.#nameOf(member),
+      group: this.#name,
+      site: null,
+      takenMs: 0,
+      isCheck: false,
+    };
+    const rows = this.#caches.map((one) => {
       const measured = {
         loadAverage: Math.random(),
         kbps: 1e6 * Math.random(),
         connections: null,
         healthMs: 1,
       };
-      return { cache, origin, values: { ...measured, capacityKbps: 2e7, fastestKbps: 2e7 } };
+      return { ...one, origin, values: { ...measured, capacityKbps: 2e7, fastestKbps: 2e7 } };
     });
-    return writeValues(cdn, rows, query.get('known') ?? '', 0);
+    return writeValues(rows, layout, layout, 0);
   }
 
   #report(member: number, json: string): Report {
-    const { layout, isWhole, wantsPaths } = readReportRequest(json);
+    const { layout, isWhole, wantsPaths, values } = readReportRequest(json);
+    this.#values = values ?? this.#values;
     this.#layout = layout ?? this.#layout;
     const [cursor, timeMs, ageMs] = [Math.floor(performance.now()), Date.now(), this.#intervalMs];
     const paths = (wantsPaths ? this.#world.cachegroups : []).map(
@@ -141,6 +156,7 @@ export class LightGroup {
       monitors: senderFirst.map((name) => [this.#name, name, false, false, 0, 0, paths, true, null]),
       verdicts: [[true, true, false, 'REPORTED - available']],
       ...(isWhole && layout !== undefined && { layout, summaries }),
+      ...(values && layout !== undefined && { values: this.#valuesOf(member, layout) }),
     };
   }
 }

@@ -50,7 +50,7 @@ function withGroupedEvents(document: Json, { events }: Fetch, mark: number): Jso
 }
 
 /** A monitor sends these for its web UI and to compare snapshots, at times of its own choice. */
-const IGNORED_ROUTES = /^\/api\/(history|cache-values|snapshot-state|crconfig-history)(\?|$)/;
+const IGNORED_ROUTES = /^\/api\/(history|snapshot-state|crconfig-history)(\?|$)/;
 
 /** The distinct requests that a cache or peer got. */
 export function observeSeen(world: World, check: Seen): JsonObject {

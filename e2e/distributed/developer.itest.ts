@@ -109,7 +109,7 @@ for (const statPolling of [false, true]) {
     assert.equal(await laptop.statusOf('/readyz'), 200);
     for (const name of [busy, ...others]) assert.equal(polls(name), 0, `${name} was polled`);
     assert.deepEqual(
-      [...running.asked].filter((url) => !/^\/api\/(cache-values\?all|history\?)/.test(url)),
+      [...running.asked].filter((url) => !url.startsWith('/api/history?')),
       ['/publish/CrStates'],
     );
     assert.equal(cdn.trafficOps.counts.servers, 0, 'it does not look for its record in Traffic Ops');

@@ -101,7 +101,6 @@ export function urlsOf({ paths }: OpenApiDocument, { caches, service, site }: Na
       `/api/snapshot-state?id=${'0'.repeat(101)}`,
     ],
     ...[`/api/second-opinion?cache=${cache}&family=ipv4&timeoutMs=5000`, '/api/second-opinion?cache=none'],
-    ...[`/api/cache-values?site=${site}&known=0`, '/api/cache-values?group=main', '/api/cache-values?own'],
     ...['/api/group-statistics?local&sums&relay=london', '/api/group-statistics/wrong'],
     ...['/api/history?after=1', '/api/history?after=wrong'],
     ...['/map/d3-geo.js', '/map/land.json', '/map/none.js'],

@@ -55,7 +55,7 @@ export async function* countCosts({ groups, members, caches, deadPercent }: Size
   const cdn = new SimulatedCdn({
     groups: Object.fromEntries(layout),
     roundTripMs: 2,
-    hasUiRoutes: true,
+    sharesHistory: true,
     groupFailoverMs: 60_000,
     clockErrorMs: 50,
   });

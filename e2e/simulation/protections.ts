@@ -218,8 +218,7 @@ export class DefaultMinimum {
       truth.reaches(monitor, cache) &&
       truth.hasOwner(cache, monitor) &&
       clock.nowMs - cache.bandwidthChangedMs > AVERAGE_MS;
-    const hasValues =
-      monitor.mode === 'legacy' || (rules.hasUiRoutes && heard.every(({ mode }) => mode === monitor.mode));
+    const hasValues = monitor.mode === 'legacy' || heard.every(({ mode }) => mode === monitor.mode);
     const overloaded = failing.filter((cache) => isMeasured(cache) && truth.isServing(cache, 'ipv4'));
     return (
       hasValues &&

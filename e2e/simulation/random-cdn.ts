@@ -73,7 +73,7 @@ function randomFeatures(random: Random, groups: readonly string[]): Partial<Rule
     ...perhaps(0.4, { families: BOTH, ...perhaps(0.5, { pollingProtocols }) }),
     ...perhaps(0.4, { protection }),
     ...perhaps(0.4, { hasStatPolls: true }),
-    ...perhaps(0.2, { hasUiRoutes: true }),
+    ...perhaps(0.2, { sharesHistory: true }),
     ...perhaps(0.2, { hasServiceUrl: true }),
     ...perhaps(0.6, { queryTimeMs: 1000 }),
     ...perhaps(0.5, { format: 'stats_over_http' as const, ...perhaps(0.4, { interfaceName: 'eth0:1' }) }),

@@ -43,7 +43,7 @@ export class RandomPeaks {
   constructor(seed: number) {
     this.random = seededRandom(seed);
     const options = perhapsWithoutDefaults(drawOptions(this.random), seed);
-    this.cdn = new SimulatedCdn({ ...options, ...DEFAULT_FAILOVER, hasUiRoutes: true, seed: ~seed });
+    this.cdn = new SimulatedCdn({ ...options, ...DEFAULT_FAILOVER, seed: ~seed });
     this.cdn.keepsDisks = true;
     this.cdn.deadMonitorsRefuse = this.random() < 0.5;
     this.timeline = new Timeline(this.cdn.clock);

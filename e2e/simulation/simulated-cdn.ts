@@ -43,7 +43,7 @@ const RULES: Rules = {
   interfaceName: 'eth0',
   hasServiceUrl: false,
   hasStatPolls: false,
-  hasUiRoutes: false,
+  sharesHistory: false,
   queryTimeMs: 0,
   groupsPerSite: 0,
   pollingProtocols: {},

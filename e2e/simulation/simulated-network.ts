@@ -37,7 +37,7 @@ const API_ROUTES = /^\/api\//;
 const NEW_ROUTES = /^\/api\/(?!crconfig-history|monitor-config)/;
 const GO_PAGE = response(200, '<!DOCTYPE html>\n', 'Content-Type: text/html');
 
-const UI_ROUTES = /^\/api\/(cache-values|history)/;
+const HISTORY_ROUTE = /^\/api\/history/;
 
 /** Leads each connection of a monitor to a cache, another monitor, a site's balancer or Traffic Ops, and counts. */
 export class SimulatedNetwork {
@@ -153,7 +153,9 @@ export class SimulatedNetwork {
             GO_PAGE,
             withoutFindings(accept),
           )(connection);
-        return (world.rules.hasUiRoutes ? accept : without(UI_ROUTES, response(404), accept))(connection);
+        return (world.rules.sharesHistory ? accept : without(HISTORY_ROUTE, response(404), accept))(
+          connection,
+        );
       },
       onData: (bytes, to) => {
         if (to === 'server') route = targetOf(bytes)?.split('?')[0] ?? route;

@@ -45,7 +45,7 @@ it('a delivery service over its limit is down on the fleet and on the reference'
 
 it('the metrics count the requests and bytes that the network carries between monitors', async () => {
   const groups = { a: { members: 2, cachegroups: { a1: 3 } }, b: { members: 1, cachegroups: { b1: 2 } } };
-  const options = { groups, groupsPerSite: 1, hasStatPolls: true, hasUiRoutes: true, roundTripMs: 2 };
+  const options = { groups, groupsPerSite: 1, hasStatPolls: true, sharesHistory: true, roundTripMs: 2 };
   const cdn = await started(new SimulatedCdn(options));
   await askAll(cdn, cdn.monitors, '/publish/CrStates');
   const answers = await askAll(cdn, cdn.monitors, '/metrics');

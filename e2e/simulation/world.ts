@@ -22,8 +22,8 @@ export interface Rules extends Omit<VerdictRules, 'longestTimeoutMs'> {
   readonly interfaceName: string;
   readonly hasServiceUrl: boolean;
   readonly hasStatPolls: boolean;
-  /** False saves a third of the time: monitors get no values and no history from each other. */
-  readonly hasUiRoutes: boolean;
+  /** False saves time: monitors get no history from each other. */
+  readonly sharesHistory: boolean;
   /** The threshold on `queryTime`, or 0 for none. */
   readonly queryTimeMs: number;
   /** The threshold on `serviceTime`, if any. It needs `hasServiceUrl`. */

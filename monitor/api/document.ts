@@ -42,7 +42,7 @@ const areas = [
   {
     name: 'Between monitors',
     description:
-      'What monitors ask each other. They answer before the monitor is ready. A monitor may lack `observations`, `cache-values`, `history`, `snapshot-state` and `second-opinion`. On each of these, the response header `TM-Routes` lists those that it has.',
+      'What monitors ask each other. They answer before the monitor is ready. A monitor may lack `observations`, `history`, `snapshot-state` and `second-opinion`. On each of these, the response header `TM-Routes` lists those that it has.',
     routes: [observationsRoute, ...monitorRoutes, snapshotStateRoute, ...transferRoutes],
   },
 ];

@@ -1,7 +1,7 @@
-/** The routes from which monitors get each other's verdicts and values. */
+/** The routes from which monitors get each other's news and details. */
+import { poller } from './observations-route.ts';
 import {
   BUSY,
-  flag,
   goError,
   json,
   NO_PLAN,
@@ -12,65 +12,22 @@ import {
   text,
   textError,
 } from './operation.ts';
-import { DETAILS_ROUTE, NEWS_ROUTE, SECOND_OPINION_ROUTE, VALUES_ROUTE } from './paths.ts';
+import { DETAILS_ROUTE, NEWS_ROUTE, SECOND_OPINION_ROUTE } from './paths.ts';
 import {
   about,
-  amount,
   atMost,
   boolean,
   integer,
   list,
   named,
-  natural,
   nullable,
   number,
   object,
-  type Shape,
   string,
   type TypeOf,
   timeMs,
 } from './shapes.ts';
 import { family, MAX_ITEMS, measured, monitorVerdict, RECENT_POLLS, recentPolls } from './shared-schemas.ts';
-
-const MAX_CACHES = 200_000;
-const MAX_ORIGINS = 10_000;
-
-const poller = { monitor: string(), group: string(), site: nullable(string()) };
-const column = <T>(value: Shape<T>, description: string) => atMost(MAX_CACHES, list(value, description));
-const sparseColumn = column(nullable(amount), 'To three significant digits. Null if unknown.');
-
-const origin = object({
-  ...poller,
-  isCheck: boolean('True if the values come from second opinions.'),
-  ageMs: natural(),
-});
-
-export const cacheValues = object({
-  cdn: string(),
-  hash: string('Identifies `caches`.'),
-  caches: nullable(column(string(), 'Null if `known` has the same hash.')),
-  origins: atMost(MAX_ORIGINS, list(origin, 'The monitors that measured the values.')),
-  columns: about(
-    object(
-      {
-        origin: column(natural(), 'Indexes into `origins`.'),
-        loadAverage: sparseColumn,
-        kbps: sparseColumn,
-        connections: sparseColumn,
-        healthMs: column(amount, 'The duration of the last successful health poll.'),
-        capacityKbps: column(amount, 'The speed of the monitored interfaces.'),
-        fastestKbps: column(amount, 'The speed of the fastest interface.'),
-      },
-      {
-        interfaceLimitKbps: column(
-          nullable(amount),
-          'The total traffic at which the first of several interfaces reaches its `maxBandwidth`.',
-        ),
-      },
-    ),
-    'Each column has one value per element of `caches`.',
-  ),
-});
 
 export const cachePolls = object({
   cdn: string(),
@@ -119,26 +76,6 @@ export const monitorRoutes: readonly RouteDescription[] = [
     unavailable: ['The monitor cannot poll the cache, or the result is inconclusive. The body says why.'],
   },
   {
-    path: VALUES_ROUTE,
-    id: 'getCacheValues',
-    summary: 'Load, traffic and capacity of caches',
-    description: 'Without `site`, `group` or `own`, it has the values of all caches.',
-    parameters: [
-      query('site', 'Only the values that this site measures. Required on the site port.'),
-      query('group', 'Only the values that this group measures.'),
-      flag('own', 'Only the values that this monitor measures.'),
-      flag(
-        'idle',
-        'Only the history reads them. Without it, this monitor refreshes the values that it passes on.',
-      ),
-      query('known', 'The `hash` of an earlier response, whose list of caches is then not sent again.'),
-    ],
-    body: json(named('CacheValues', cacheValues)),
-    errors: { 400: textError('`site` is missing on the site port.'), 404: NOT_DISTRIBUTED },
-    unavailable: [NO_PLAN, BUSY],
-    isOnSitePort: true,
-  },
-  {
     path: DETAILS_ROUTE,
     id: 'getCachePolls',
     summary: 'The details of one cache from a monitor that polls it',
@@ -153,6 +90,5 @@ export const monitorRoutes: readonly RouteDescription[] = [
   },
 ];
 
-export type CacheValuesDocument = TypeOf<typeof cacheValues>;
 export type CachePolls = TypeOf<typeof cachePolls>;
 export type RemotePollResult = TypeOf<typeof secondOpinion>;

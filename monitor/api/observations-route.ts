@@ -6,6 +6,7 @@ import { goError, json, NO_PLAN, NOT_DISTRIBUTED, type RouteDescription } from '
 import { OBSERVATIONS_ROUTE } from './paths.ts';
 import {
   about,
+  amount,
   atMost,
   boolean,
   integer,
@@ -15,6 +16,7 @@ import {
   nullable,
   number,
   object,
+  oneOf,
   refined,
   type Shape,
   string,
@@ -69,6 +71,10 @@ export const reportRequest = named(
       wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
       wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
       ownRevision: integer('Set by a member of the same group: `revision` in the last `own`, or 0.'),
+      values: oneOf(
+        ['idle', 'watched'],
+        'Asks for `values`. With `watched`, a client reads them, so those that are passed on refresh more often.',
+      ),
       knownRuns: atMost(
         MAX_KNOWN_RUNS,
         list(string(), 'The `runsHash` of the summaries whose runs the asking monitor has kept.'),
@@ -187,6 +193,45 @@ const verdictRow = tuple(
 
 const runs = list(natural(), 'Pairs: how many caches of the layout to skip, and how many to take.');
 
+export const poller = { monitor: string(), group: string(), site: nullable(string()) };
+
+const sparseColumn = list(nullable(amount), 'To three significant digits. Null if unknown.');
+
+const measuredValues = object(
+  {
+    ...poller,
+    isCheck: boolean('True if the values come from second opinions.'),
+    ageMs: natural(),
+    columns: about(
+      object(
+        {
+          loadAverage: sparseColumn,
+          kbps: sparseColumn,
+          connections: sparseColumn,
+          healthMs: list(amount, 'The duration of the last successful health poll.'),
+          capacityKbps: list(amount, 'The speed of the monitored interfaces.'),
+          fastestKbps: list(amount, 'The speed of the fastest interface.'),
+        },
+        {
+          interfaceLimitKbps: list(
+            nullable(amount),
+            'The total traffic at which the first of several interfaces reaches its `maxBandwidth`.',
+          ),
+        },
+      ),
+      'Each column has one value per cache.',
+    ),
+  },
+  { runs, caches: list(string(), 'In place of `runs` if the request has another `layout`.') },
+);
+
+export const reportedValues = object({
+  layout: string('The layout of the runs.'),
+  origins: list(measuredValues, 'One element per monitor that has measured values.'),
+});
+
+export type ReportedValues = TypeOf<typeof reportedValues>;
+
 export const observations = object(
   {
     version: integer('Always 1.') as Shape<1>,
@@ -231,6 +276,9 @@ export const observations = object(
         { verdicts: list(tuple([{ verdict: verdictRow }, { runs }]), 'Absent if `ownRevision` is current.') },
       ),
       'The verdicts of `/publish/CrStates?raw`. Only with `ownRevision` and the same layout, and while that route answers.',
+    ),
+    values: unchecked(
+      about(reportedValues, 'Load, traffic and capacity of the caches. Only if the request asks for them.'),
     ),
     beyondAgeMs: natural("The last answer from beyond the sender's uplink. Only for a group that shares it."),
     keyHash: string("The hash of the `key` in the sender's requests. Only in whole reports."),

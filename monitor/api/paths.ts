@@ -1,7 +1,6 @@
 /** The routes that monitors ask each other for. */
 
 export const OBSERVATIONS_ROUTE = '/api/observations';
-export const VALUES_ROUTE = '/api/cache-values';
 export const DETAILS_ROUTE = '/api/cache-polls';
 export const STATISTICS_ROUTE = '/api/group-statistics';
 export const HISTORY_ROUTE = '/api/history';
@@ -14,7 +13,7 @@ export const FINDINGS_HEADER = 'tm-findings';
 
 /** The routes that a Go monitor lacks. One in legacy mode has only some. */
 const IN_BOTH_MODES = [HISTORY_ROUTE, SNAPSHOT_STATE_ROUTE, SECOND_OPINION_ROUTE];
-export const OPTIONAL_ROUTES = [OBSERVATIONS_ROUTE, VALUES_ROUTE, ...IN_BOTH_MODES];
+export const OPTIONAL_ROUTES = [OBSERVATIONS_ROUTE, ...IN_BOTH_MODES];
 
 /** In each response on such a route, this header announces those that the monitor has. */
 export const ROUTES_HEADER = 'tm-routes';

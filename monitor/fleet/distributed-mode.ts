@@ -30,7 +30,7 @@ import type { Sender } from './reports/senders.ts';
 import { Sites } from './sites/sites.ts';
 import type { StatisticsExchange } from './statistics/statistics-exchange.ts';
 import type { RemoteDetails } from './values/remote-details.ts';
-import type { ValuesExchange } from './values/values-exchange.ts';
+import { ValuesExchange } from './values/values-exchange.ts';
 import { type Actors, VerdictLoop } from './verdict-loop.ts';
 import type { Verdicts } from './verdicts/knowledge.ts';
 import { StateMachine } from './verdicts/state-machine.ts';
@@ -73,6 +73,20 @@ export class DistributedMode implements GroupNews {
     this.#log = log;
     this.#older = older;
     this.verdicts = verdicts;
+    const extraPolls = {
+      get withOpinions() {
+        return parts.extraPolls.withOpinions;
+      },
+      opinionsOf: (cache: CacheName) => parts.extraPolls.opinionsOf(cache),
+    };
+    this.values = new ValuesExchange({
+      self,
+      links: parts.links,
+      states,
+      verdicts,
+      extraPolls,
+      now: monotonicNow,
+    });
     this.reports = new ReportExchange({
       key: randomBytes(12).toString('base64url'),
       verdicts,
@@ -80,6 +94,7 @@ export class DistributedMode implements GroupNews {
       states,
       combined,
       moved,
+      values: this.values,
       ownCaches: () => (options.servesOwnVerdicts() ? this.ownCaches : null),
       olderMembers: () => parts.peering.states.older,
       unreachedGroups: () => this.peering.unreachedGroups(),
@@ -96,9 +111,8 @@ export class DistributedMode implements GroupNews {
     this.#sites =
       siteFiles && new Sites({ siteFiles, log, takeovers, groups: this.peering, news: this.reports.sites });
     this.sources = this.#newSources();
-    const { exchange, values, details } = newExchanges(context, parts, this);
+    const { exchange, details } = newExchanges(context, parts, this);
     this.exchange = exchange;
-    this.values = values;
     this.details = details;
   }
 
@@ -156,7 +170,6 @@ export class DistributedMode implements GroupNews {
     this.peering.stop();
     this.addresses.stop();
     this.exchange?.stop();
-    this.values.stop();
     await this.sources.stop();
   }
 
@@ -343,6 +356,7 @@ export class DistributedMode implements GroupNews {
       addresses: this.addresses,
       verdicts: this.verdicts,
       reports: this.reports,
+      values: this.values,
       older: this.#older,
       onMember: (...result) => this.#parts.peering.reported(...result),
       onNews: this.#parts.onNews,
@@ -379,7 +393,7 @@ export class DistributedMode implements GroupNews {
   }
 
   #ownershipChanged(): void {
-    this.values.pollSoon();
+    this.values.refresh();
     this.#options.onOwnershipChange();
   }
 
@@ -388,7 +402,6 @@ export class DistributedMode implements GroupNews {
     if (this.addresses.hasChanges) this.#options.onPlanChange();
     this.peering.states.expire(monotonicNow(), nowMs);
     this.#sites?.logChanges(nowMs);
-    this.values.tick().catch(this.#context.onFault);
     if (this.isCutOff) return;
     const before = this.ownership.takeovers.current;
     const { hasChanged, overdue } = this.ownership.tick();

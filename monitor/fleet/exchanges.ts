@@ -1,50 +1,36 @@
 import type { CacheName, GroupName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
-import type { Decider } from '../peers/decider.ts';
 import type { MonitorContext, MonitorParts } from './context.ts';
 import { StatisticsExchange } from './statistics/statistics-exchange.ts';
 import { RemoteDetails } from './values/remote-details.ts';
-import { ValuesExchange } from './values/values-exchange.ts';
+import type { ValuesExchange } from './values/values-exchange.ts';
 import type { Verdicts } from './verdicts/knowledge.ts';
 
 /** As in `DistributedMode`. */
 interface WhoPolls extends Pick<Verdicts, 'known'> {
-  readonly verdicts: Decider;
+  readonly values: ValuesExchange;
   groupOf(cache: CacheName): GroupName | null;
   pollersOf(cache: CacheName): readonly GroupName[];
   isMonitoredByGroup(cache: CacheName): boolean;
 }
 
-/** Creates the exchanges of statistics, values and details. They follow the verdicts on caches, and never change one. */
+/** Creates the exchanges of statistics and details. They follow the verdicts on caches, and never change one. */
 export function newExchanges(
   { self, settings, logs, onFault }: MonitorContext,
   parts: MonitorParts,
   mode: WhoPolls,
-): { exchange: StatisticsExchange | null; values: ValuesExchange; details: RemoteDetails } {
-  const { links, states, statistics } = parts;
+): { exchange: StatisticsExchange | null; details: RemoteDetails } {
+  const { links, statistics } = parts;
   const { known } = mode;
   const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
-  const values = new ValuesExchange({
-    self,
-    links,
-    isDeveloperMonitor,
-    states,
-    views: mode.verdicts.views,
-    log: logs.for('groups'),
-    now: monotonicNow,
-    pace: () => known.pace,
-    cachesWithOpinions: () => parts.extraPolls.withOpinions,
-    opinionsOf: (cache) => parts.extraPolls.opinionsOf(cache),
-    isAnswering: (cache) => known.caches.isAnswering(cache),
-  });
   const details = new RemoteDetails({
     client: links.client,
     now: monotonicNow,
     wallNow: Date.now,
     cdn: () => known.config.cdn,
-    pathsTo: (cache) => values.pathsTo(cache, mode.pollersOf(cache)),
+    pathsTo: (cache) => mode.values.pathsTo(cache, mode.pollersOf(cache)),
   });
-  if (isDeveloperMonitor) return { exchange: null, values, details };
+  if (isDeveloperMonitor) return { exchange: null, details };
   const exchange = new StatisticsExchange({
     self,
     links,
@@ -56,5 +42,5 @@ export function newExchanges(
     failoverMs: () => Math.max(settings().monitor.groupFailoverMs, settings().monitor.site?.failoverMs ?? 0),
     onFault,
   });
-  return { exchange, values, details };
+  return { exchange, details };
 }

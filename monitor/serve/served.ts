@@ -65,16 +65,7 @@ export interface ServedGroups extends GroupVerdicts {
   /** Load, traffic and capacity of the caches that other monitors poll. */
   readonly values: Pick<
     ValuesExchange,
-    | 'revision'
-    | 'self'
-    | 'of'
-    | 'substituteOf'
-    | 'pollerOf'
-    | 'groupOf'
-    | 'othersIntervalMs'
-    | 'write'
-    | 'watch'
-    | 'watchFor'
+    'revision' | 'self' | 'of' | 'substituteOf' | 'pollerOf' | 'groupOf' | 'othersIntervalMs' | 'watch'
   >;
   readonly details: Pick<RemoteDetails, 'fetch'>;
 }

@@ -42,7 +42,7 @@ type Fleet = (cachegroupSize: number) => CdnOptions;
 /** Prometheus asks too. Routers do not, because their document has a line for each cache. */
 async function stepsOfCalmMinute(fleet: Fleet, targets: number): Promise<ReadonlyMap<string, number>> {
   const intervalMs = (1000 * targets) / POLLS_PER_SECOND;
-  const cdn = new SimulatedCdn({ ...fleet(targets / 2), intervalMs, hasUiRoutes: true, roundTripMs: 2 });
+  const cdn = new SimulatedCdn({ ...fleet(targets / 2), intervalMs, sharesHistory: true, roundTripMs: 2 });
   cdn.onVerdict = null;
   assertDown(await cdn.start().run(4 * intervalMs + 30_000), []);
   const scrape = async (): Promise<void> => {

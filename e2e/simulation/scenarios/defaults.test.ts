@@ -64,7 +64,7 @@ for (const [setup, options] of Object.entries(SETUPS)) {
     });
 
     it('let a full cachegroup spill to a neighbour, and keep it once that has no room', async () => {
-      const cdn = await start({ ...options, hasUiRoutes: true });
+      const cdn = await start(options);
       change(cdn, 'a1', { usage: 0.55 });
       await routersAvoid(await cdn.run(20_000), cachesOf(cdn, 'a1'), 6000);
       change(cdn, 'b1', { usage: 0.3 });

@@ -76,7 +76,7 @@ it('the judge notices monitors without the default minimum, in a peak and withou
     change(cdn, 'a', { state: 'full' });
     await cdn.run(55_000);
   };
-  assert.match(await complaint(fills, { hasUiRoutes: true }, NO_DEFAULTS), /the router avoids a1-0/);
+  assert.match(await complaint(fills, {}, NO_DEFAULTS), /the router avoids a1-0/);
 });
 
 it('the judge notices a minimum that keeps a cache while enough others pass, or beside a Go monitor', async () => {

@@ -124,9 +124,12 @@ describe('the members of a group', () => {
   });
 });
 
-it('the load of other groups refreshes slowly, until a client reads it', async () => {
-  const { cdn, first } = await calmCdn(2, { hasUiRoutes: true });
-  assert.ok((await requestsOf(cdn, '/api/cache-values')) < 25);
+it('the load of other groups refreshes slowly, until a client reads it', async (t) => {
+  const { cdn, first } = await calmCdn(2);
+  const { values } = first.monitoring.distributed ?? assert.fail();
+  const receive = t.mock.method(values, 'receive');
+  await cdn.run(60_000);
+  assert.ok(receive.mock.callCount() < 25, `${receive.mock.callCount()} reports with values`);
   const loadOf = async (): Promise<number> =>
     (await documentOf(cdn, first, '/api/cache-statuses'))['b1-1'].load_average;
   for (const load of [2, 3, 4]) {

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import {
   announcementOf,
+  HISTORY_ROUTE,
   OBSERVATIONS_ROUTE,
   OPTIONAL_ROUTES,
   ROUTES_HEADER,
   SNAPSHOT_STATE_ROUTE,
-  VALUES_ROUTE,
 } from '../../api/paths.ts';
 import { linksOf } from '../../testing/links.ts';
 import { httpServer } from '../../testing/servers.ts';
@@ -32,7 +32,7 @@ async function otherMonitor(t: TestContext) {
 it('a monitor lacks the routes that it does not announce, although nobody has asked for them', async (t) => {
   const { ask, lacking } = await otherMonitor(t);
   await ask(SNAPSHOT_STATE_ROUTE, 200, `${announcementOf(false)}, from-a-later-release`);
-  assert.deepEqual(lacking(), [OBSERVATIONS_ROUTE, VALUES_ROUTE]);
+  assert.deepEqual(lacking(), [OBSERVATIONS_ROUTE]);
 });
 
 it('an error counts only if its response announces nothing, as after a rollback', async (t) => {
@@ -47,7 +47,7 @@ it('an error counts only if its response announces nothing, as after a rollback'
 
 it('a route that a proxy refuses stays missing, although other responses announce it', async (t) => {
   const { ask, lacking } = await otherMonitor(t);
-  await ask(VALUES_ROUTE, 404);
+  await ask(HISTORY_ROUTE, 404);
   await ask(OBSERVATIONS_ROUTE, 200, announcementOf(true));
-  assert.deepEqual(lacking(), [VALUES_ROUTE]);
+  assert.deepEqual(lacking(), [HISTORY_ROUTE]);
 });

@@ -21,13 +21,14 @@ import {
 import { fetchFailure } from '../../poll/fetch-failure.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import { changeListeners, type OnNews } from '../links/change-listener.ts';
-import type { Links, Member } from '../links/links.ts';
+import type { Link, Links, Member } from '../links/links.ts';
 import type { MemberAddresses } from '../links/member-addresses.ts';
 import { KnownRuns } from '../reports/known-runs.ts';
 import { MemberVerdicts } from '../reports/member-verdicts.ts';
 import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
 import type { GroupFinding } from '../reports/report-reader.ts';
+import type { ValuesExchange } from '../values/values-exchange.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { PlainObservation } from '../verdicts/observation.ts';
 import { NEVER, PROBE_INTERVAL_MS } from '../verdicts/timing.ts';
@@ -44,6 +45,7 @@ export interface GroupPeeringOptions {
   readonly addresses?: Pick<MemberAddresses, 'isFollowed' | 'failed' | 'metOtherMonitor'>;
   readonly verdicts: Verdicts;
   readonly reports: Pick<ReportExchange, 'request' | 'receive'>;
+  readonly values?: Pick<ValuesExchange, 'wanted' | 'receive'>;
   readonly older: Pick<OlderMonitors, 'verdictsPath' | 'receiveGroup'>;
   /** A developer's monitor asks for no reports and no change notifications, to keep the others' load low. */
   readonly isDeveloperMonitor?: boolean;
@@ -212,13 +214,13 @@ export class GroupPeering {
   }
 
   /** Fetches a report, and passes on the verdicts that a member of the own group has sent with it. */
-  async #exchange(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
+  async #exchange(link: Link, member: Member, isEarly: boolean): Promise<ReportOutcome> {
     const { verdicts, addresses, onMember } = this.#options;
     const [{ layout }, sentMs] = [verdicts.known.caches, monotonicNow()];
-    const outcome = await this.#fetchReport(group, member, isEarly);
+    const outcome = await this.#fetchReport(link, member, isEarly);
     if (outcome.kind === 'failure' && outcome.isOtherMonitor)
       addresses?.metOtherMonitor(member.name, member.url);
-    if (group !== this.#own?.name) return outcome;
+    if (link.kind !== 'member') return outcome;
     const isUsable = outcome.kind === 'report' && layout.hash === verdicts.known.caches.layout.hash;
     onMember?.(
       member.name,
@@ -229,9 +231,9 @@ export class GroupPeering {
   }
 
   /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
-  async #fetchReport(group: GroupName, member: Member, isEarly: boolean): Promise<ReportOutcome> {
-    const { name, url } = member;
-    const { verdicts, reports, links, addresses } = this.#options;
+  async #fetchReport(link: Link, member: Member, isEarly: boolean): Promise<ReportOutcome> {
+    const [{ group }, { name, url }] = [link, member];
+    const { verdicts, reports, values, links, addresses } = this.#options;
     const { roster, pace } = verdicts.known;
     const site = isSiteUrl(url) ? siteOfGroup(group) : undefined;
     // A new connection, its TLS handshake and a lost packet cost a round trip each.
@@ -252,7 +254,9 @@ export class GroupPeering {
     const wantsPaths =
       isWhole && (hasNewRelay || nowMs - (this.#pathsMs.get(source) ?? NEVER) >= PROBE_INTERVAL_MS);
     const runs = this.#knownRuns.of(name);
+    const wantedValues = isWhole ? values?.wanted(link) : undefined;
     const wanted = {
+      ...(wantedValues && { values: wantedValues }),
       isWhole,
       cursor: last?.cursor ?? 0,
       relay,
@@ -264,13 +268,14 @@ export class GroupPeering {
       const { reached = [], cursor, site: from } = outcome.report;
       this.#relays.record(group, relay, reached);
       if (wantsPaths) this.#pathsMs.set(source, nowMs);
+      if (wantedValues) values?.receive(link, url, outcome.report.values, nowMs);
       record.report = { cursor, cursorOf: from?.monitor, relay };
       return isWhole ? { ...outcome, report: this.#knownRuns.restore(name, outcome.report, runs) } : outcome;
     }
     if (outcome.isUnknownRoute) {
       // A proxy may have sent one error page, so only the test decides that a monitor is older.
       record.report = undefined;
-      return last ? this.#fetchReport(group, member, isEarly) : { ...outcome, isUnknownRoute: false };
+      return last ? this.#fetchReport(link, member, isEarly) : { ...outcome, isUnknownRoute: false };
     }
     return outcome;
   }

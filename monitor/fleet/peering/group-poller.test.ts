@@ -227,7 +227,7 @@ describe('while a request to a group is running', () => {
       t,
       {
         onResult: () => {},
-        fetchReport: (group, _member, isEarly) =>
+        fetchReport: ({ group }, _member, isEarly) =>
           new Promise((resolve) => {
             const finish = (): void =>
               resolve({ kind: 'report', report, isWhole: !isEarly, sentMs: 0, arrivedMs: 0 });

@@ -33,7 +33,7 @@ export interface GroupPollerOptions {
   /** If given, a member is polled early after its notification of a change. */
   readonly listen?: Listen;
   /** If given, members are asked for a report, and only those without the route for verdicts. Never rejects. */
-  readonly fetchReport?: (group: GroupName, member: Member, isEarly: boolean) => Promise<ReportOutcome>;
+  readonly fetchReport?: (link: Link, member: Member, isEarly: boolean) => Promise<ReportOutcome>;
 }
 
 interface PolledGroup {
@@ -232,7 +232,7 @@ export class GroupPoller {
       fetchVerdicts();
       return;
     }
-    void fetchReport(target.group, member, isEarly).then((outcome) => {
+    void fetchReport(target, member, isEarly).then((outcome) => {
       if (outcome.kind === 'report') links.missing.delete(member.url, OBSERVATIONS_ROUTE);
       else if (outcome.isUnknownRoute || !this.#sendsReports(member))
         links.missing.refused(member.url, OBSERVATIONS_ROUTE);

@@ -6,6 +6,7 @@ import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
 import type { MovedCaches } from '../../peers/moved-caches.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
+import type { ValuesExchange } from '../values/values-exchange.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import { byName } from '../verdicts/messages.ts';
 import type { MonitorId, Observer } from '../verdicts/roster-rows.ts';
@@ -28,6 +29,7 @@ export interface ReportExchangeOptions {
   readonly states: Pick<CacheStates, 'adoptHoldsOf' | 'lastPollMs'>;
   readonly combined: Pick<CombinedStates, 'stays' | 'reviewMinimums'>;
   readonly moved: MovedCaches;
+  readonly values?: Pick<ValuesExchange, 'write'>;
   /** As in `OwnVerdicts`. */
   readonly ownCaches?: () => readonly CacheView[] | null;
   /** Returns the groups that do not respond to this monitor, or null until it has asked them. */
@@ -70,7 +72,10 @@ export class ReportExchange {
   /** Starts a request for the report of a monitor of `group`. */
   request(
     group: GroupName,
-    wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay' | 'wantsPaths' | 'ownRevision' | 'knownRuns'>,
+    wanted: Pick<
+      ReportRequest,
+      'isWhole' | 'cursor' | 'relay' | 'wantsPaths' | 'ownRevision' | 'knownRuns' | 'values'
+    >,
     cursorOf = '',
   ): ReportRequest {
     const { verdicts } = this.#options;
@@ -109,6 +114,11 @@ export class ReportExchange {
       request.isWhole && group !== self.group ? (this.#options.olderMembers?.() ?? []) : [];
     const own = this.#own.write(request);
     const groups = this.sites.groupsFor(request);
+    // The members of a group ask each other, so each speaks only for itself.
+    const values = this.#options.values?.write(
+      request,
+      new Set(group === self.group ? groups : [self.group, ...groups]),
+    );
     const writer = new ReportWriter(verdicts.known, { ...request, cursor, relay: groups });
     const report = {
       version: 1,
@@ -123,6 +133,7 @@ export class ReportExchange {
       ...(olderMembers.length > 0 && { olderMembers }),
       ...(askedBy.length > 0 && { askedBy }),
       ...(own && { own }),
+      ...(values && { values }),
       ...(reached.length === 0 ? {} : { reached }),
       ...this.statuses.newsFor(request, wallMs),
       ...(stays.length === 0 ? {} : { stays }),

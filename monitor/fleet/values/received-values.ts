@@ -4,7 +4,7 @@ import { type CacheValues, isAnswered, NO_VALUES, withCapacityOf } from './cache
 import type { Poller, ValuesRow } from './values-format.ts';
 
 export interface ReceivedRow extends ValuesRow {
-  /** The group, site or member whose values were requested. */
+  /** The other group or site, or the member of this group, that has measured the values. */
   readonly source: string;
   /** The URL of the monitor that sent them. */
   readonly via: string;

@@ -31,10 +31,10 @@ describe('a cache with two interfaces goes down when the first reaches its maxBa
 it('other monitors get that traffic with the values of the cache', () => {
   const origin = { monitor: 'tm-1', group: 'emea', site: null, takenMs: 0, isCheck: false };
   const all = [{ ...NO_VALUES, interfaceLimitKbps: 4000 }, NO_VALUES];
-  const rows = all.map((values, at) => ({ cache: cacheName(`edge-${at}`), values, origin }));
-  const read = readValues(JSON.parse(writeValues('cdn', rows, '', 0)), 'cdn', null, 0);
+  const rows = all.map((values, at) => ({ cache: cacheName(`edge-${at}`), index: at, values, origin }));
+  const read = readValues(writeValues(rows, 'own', 'other', 0), { hash: 'other', cachesIn: () => [] }, 0);
   assert.deepEqual(
-    read.rows.map(({ values }) => values),
+    read.map(({ values }) => values),
     all,
   );
 });

@@ -15,10 +15,10 @@ import { configDoc, monitorConfigParts } from '../config-documents.ts';
 import { type CrStatesView, CrStatesWriter } from '../cr-states.ts';
 import { crStatesViews } from '../cr-states-views.ts';
 import { eventLog } from '../events.ts';
+import { detailsRoute } from '../fleet/details-route.ts';
 import { observationsReply } from '../fleet/observations.ts';
 import { secondOpinionReply } from '../fleet/second-opinion.ts';
 import { snapshotStateRoute } from '../fleet/snapshot-state.ts';
-import { valuesRoutes } from '../fleet/values-routes.ts';
 import type { Route } from '../http/app.ts';
 import {
   type BodySource,
@@ -196,7 +196,7 @@ export function createRoutes(served: Served): readonly Route[] {
     observationsRoute(served),
     snapshotStateRoute(served),
     targetsRoute(served),
-    ...valuesRoutes(served, 'main'),
+    detailsRoute(served),
     ...webUiRoutes(served, values).map((route): Route => ({ ...route, isForWebUi: true })),
     apiDescriptionRoute(boot),
   ];
@@ -207,7 +207,7 @@ export const createSiteRoutes = (served: Served): readonly Route[] => [
   observationsRoute(served, 'site port'),
   snapshotStateRoute(served),
   siteStatisticsRoute(statisticsOf(served)),
-  ...valuesRoutes(served, 'site'),
+  detailsRoute(served),
 ];
 
 const observationsRoute = ({ groups }: Served, sender?: Sender): Route => ({

@@ -278,7 +278,6 @@ export const otherRoutes: Readonly<Record<string, string>> = {
   '/api/second-opinion': 'not in Go',
   '/api/observations': 'not in Go',
   '/api/snapshot-state': 'not in Go',
-  '/api/cache-values': 'not in Go',
   '/api/cache-polls': 'not in Go',
   '/api/cache-health': 'not in Go',
   '/api/targets': 'not in Go',

@@ -1,77 +1,50 @@
-import { once } from 'node:events';
-import { createServer, type RequestListener, type Server } from 'node:http';
-import type { AddressInfo, Socket } from 'node:net';
 import type { AssignmentDocument } from '../../../../common/assignment/document.ts';
 import { type CacheName, cdnName, groupName, monitorName } from '../../../../common/ids.ts';
 import { type CacheState, isPolledLocally } from '../../../health/cache-state.ts';
 import type { CacheView } from '../../../peers/cache-view.ts';
-import { valuesRoutes } from '../../../serve/fleet/values-routes.ts';
-import { createDataApp } from '../../../serve/http/app.ts';
-import { RequestCounters } from '../../../serve/http/request-counters.ts';
-import type { Served } from '../../../serve/served.ts';
-import { Links } from '../../links/links.ts';
+import { type Link, Links } from '../../links/links.ts';
+import { readReportRequest } from '../../reports/report-format.ts';
+import type { ObservedCache } from '../../verdicts/address.ts';
+import { Layout } from '../../verdicts/layout.ts';
 import { USUAL_PACE } from '../../verdicts/pace.ts';
 import { type CacheValues, NO_VALUES } from '../cache-values.ts';
 import { ValuesExchange } from '../values-exchange.ts';
 
-export const PEER_INTERVAL_MS = 3000;
+const PEER_INTERVAL_MS = 1000;
 
-/** Monitors that only exchange values, over real connections and on one simulated clock. Names are `GROUP-N`. */
+interface Monitor {
+  readonly exchange: ValuesExchange;
+  readonly links: Links;
+  readonly layout: Layout;
+  readonly states: Map<CacheName, CacheState>;
+}
+
+/** Monitors whose reports have only values, on one simulated clock. Names are `GROUP-N`. */
 export class ValueMonitors {
   nowMs = 0;
-  /** Handles the requests of a link `READER>SERVER` in place of the server, which it gets as `pass`. */
-  readonly links = new Map<
-    string,
-    (...request: [...Parameters<RequestListener>, pass: () => void]) => void
-  >();
+  /** Changes the JSON of the values that travel over a link `READER>SERVER`. Null makes the request fail. */
+  readonly links = new Map<string, ((json: string) => string) | null>();
   /** The values that the second opinions of `MONITOR CACHE` measure. */
   readonly opinions = new Map<string, CacheValues>();
   /** The caches from which no monitor gets an answer. */
   readonly dead = new Set<CacheName>();
-  readonly warnings: string[] = [];
-  readonly #monitors = new Map<
-    string,
-    { exchange: ValuesExchange; links: Links; server: Server; states: Map<CacheName, CacheState> }
-  >();
-  readonly #socketsBetweenGroups = new Set<Socket>();
+  readonly #monitors = new Map<string, Monitor>();
 
-  static async start(names: readonly string[], caches: readonly CacheName[]): Promise<ValueMonitors> {
-    const all = new ValueMonitors();
-    for (const name of names) await all.#add(name, caches);
-    const groups = [...Map.groupBy(all.#monitors, ([name]) => groupOf(name))].map(([group, members]) => ({
+  constructor(names: readonly string[], cachesOf: (monitor: string) => readonly CacheName[]) {
+    const groups = [...Map.groupBy(names, groupOf)].map(([group, members]) => ({
       name: groupName(group),
       cachegroups: [],
-      members: members.map(([name, { server }]) => ({
-        name: monitorName(name),
-        host: '127.0.0.1',
-        port: (server.address() as AddressInfo).port,
-      })),
+      members: members.map((name) => ({ name: monitorName(name), host: `${name}.test`, port: 80 })),
     }));
-    for (const [name, { exchange, links }] of all.#monitors) {
+    for (const name of names) {
+      const { exchange, links } = this.#add(name, cachesOf(name));
       const document: AssignmentDocument = {
-        version: 1,
-        revision: 1,
-        cdn: cdnName('cdn'),
-        group: groupName(groupOf(name)),
-        redundancy: 'All',
-        groups,
-        handovers: [],
-        failovers: [],
+        ...{ version: 1, revision: 1, cdn: cdnName('cdn'), group: groupName(groupOf(name)) },
+        ...{ redundancy: 'All', groups, handovers: [], failovers: [] },
       };
       links.apply(groups, document.group);
-      exchange.apply({
-        document,
-        site: null,
-        peerIntervalMs: PEER_INTERVAL_MS,
-        healthIntervalMs: PEER_INTERVAL_MS,
-      });
+      exchange.apply({ document, site: null, peerIntervalMs: PEER_INTERVAL_MS, healthIntervalMs: 1000 });
     }
-    return all;
-  }
-
-  /** HTTP headers and bodies in both directions. */
-  get bytesBetweenGroups(): number {
-    return [...this.#socketsBetweenGroups].reduce((sum, one) => sum + one.bytesRead + one.bytesWritten, 0);
   }
 
   exchangeOf(monitor: string): ValuesExchange {
@@ -83,75 +56,67 @@ export class ValueMonitors {
     Object.assign(this.#get(monitor).states.get(cache) ?? {}, stateOf(cache, values));
   }
 
-  /** Advances the clock second by second, and waits for the polls of each. */
-  async run(seconds: number): Promise<void> {
+  /** Advances the clock second by second. In each, every monitor gets a report over each link that works. */
+  run(seconds: number): void {
     for (let second = 0; second < seconds; second++) {
-      this.nowMs += 1000;
-      for (const { exchange } of this.#monitors.values()) await exchange.tick();
+      this.nowMs += PEER_INTERVAL_MS;
+      for (const [reader, { links }] of this.#monitors) for (const link of links.all) this.#ask(reader, link);
     }
   }
 
-  async stop(): Promise<void> {
-    for (const { links, server } of this.#monitors.values()) {
-      await links.client.close();
-      server.close().closeAllConnections();
-    }
+  #ask(reader: string, link: Link): void {
+    const { exchange, links, layout } = this.#get(reader);
+    const reached = ({ members }: Link) =>
+      members.find(({ name }) => this.links.get(`${reader}>${name}`) !== null);
+    const [member, values, sentMs] = [reached(link), exchange.wanted(link), this.nowMs];
+    if (member === undefined || values === undefined) return;
+    const relay = links.all.flatMap((one) => (reached(one) ? [] : one.group));
+    const request = readReportRequest(JSON.stringify({ values, layout: layout.hash }));
+    const groups = new Set(link.kind === 'member' ? relay : [link.group, ...relay]);
+    const json = JSON.stringify(this.exchangeOf(member.name).write(request, groups));
+    exchange.receive(
+      link,
+      member.url,
+      JSON.parse(this.links.get(`${reader}>${member.name}`)?.(json) ?? json),
+      sentMs,
+    );
   }
 
-  #get(name: string) {
+  #get(name: string): Monitor {
     const monitor = this.#monitors.get(name);
     if (monitor === undefined) throw new Error(`no monitor is called ${name}`);
     return monitor;
   }
 
-  async #add(self: string, caches: readonly CacheName[]): Promise<void> {
+  #add(self: string, caches: readonly CacheName[]): Monitor {
     const states = new Map(caches.map((cache) => [cache, stateOf(cache, null)]));
-    const links = new Links({
-      failuresOf: () => 0,
-      self: monitorName(self),
-      userAgent: self,
-      now: () => this.nowMs,
-    });
+    const observed = new Map(caches.map((name) => [name, { name } as ObservedCache]));
+    const layout = new Layout([[...observed.values()]]);
+    const links = new Links({ failuresOf: () => 0, self: monitorName(self), userAgent: self });
+    const isAnswering = (cache: CacheName): boolean => !this.dead.has(cache);
     const exchange = new ValuesExchange({
-      pace: () => USUAL_PACE,
       self,
       links,
-      isDeveloperMonitor: false,
       now: () => this.nowMs,
       states: {
         sorted: [...states.values()],
         get polledLocally() {
           return [...states.values()].filter(isPolledLocally);
         },
-        get: (cache) => states.get(cache),
       },
-      views: { get: (cache) => states.get(cache) as unknown as CacheView },
-      cachesWithOpinions: () => states.keys(),
-      opinionsOf: (cache) => {
-        const values = this.opinions.get(`${self} ${cache}`);
-        return values === undefined ? null : stateOf(cache, values).polls;
+      verdicts: {
+        known: { pace: USUAL_PACE, caches: { layout, isAnswering, get: (cache) => observed.get(cache) } },
+        views: { get: (cache) => states.get(cache) as unknown as CacheView },
       },
-      isAnswering: (cache) => !this.dead.has(cache),
-      log: { warning: (message) => void this.warnings.push(message) },
+      extraPolls: {
+        withOpinions: caches,
+        opinionsOf: (cache) => {
+          const values = this.opinions.get(`${self} ${cache}`);
+          return values === undefined ? null : stateOf(cache, values).polls;
+        },
+      },
     });
-    const app = createDataApp({
-      routes: valuesRoutes({ groups: { values: exchange } } as unknown as Served, 'main'),
-      streams: new Map(),
-      requestCounters: new RequestCounters(),
-      gateClosedReason: () => null,
-      onError: (message) => this.warnings.push(message),
-      accessLog: () => null,
-      writeTimeoutMs: () => 0,
-    });
-    const server = createServer((request, response) => {
-      const reader = request.headers['user-agent'] ?? '';
-      if (groupOf(reader) !== groupOf(self)) this.#socketsBetweenGroups.add(request.socket);
-      const link = this.links.get(`${reader}>${self}`);
-      if (link === undefined) app(request, response);
-      else link(request, response, () => app(request, response));
-    });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    this.#monitors.set(self, { exchange, links, server, states });
+    return this.#monitors.getOrInsert(self, { exchange, links, layout, states });
   }
 }
 

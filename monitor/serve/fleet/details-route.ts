@@ -1,10 +1,7 @@
-import { promisify } from 'node:util';
-import { gzip } from 'node:zlib';
 import { cacheName } from '../../../common/ids.ts';
-import { DETAILS_ROUTE, VALUES_ROUTE } from '../../api/paths.ts';
+import { DETAILS_ROUTE } from '../../api/paths.ts';
 import { writeDetails } from '../../fleet/values/details-format.ts';
 import { MAX_HOPS } from '../../fleet/values/remote-details.ts';
-import type { ValuesScope } from '../../fleet/values/value-sources.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
@@ -15,36 +12,12 @@ import { ownDetails } from '../web-ui/poller-details.ts';
 const NOT_DISTRIBUTED = textError(404, 'this monitor is not in distributed mode');
 const NO_PLAN = textError(503, 'this monitor has no snapshot or no assignment yet');
 
-/** Returns the routes from which other monitors get the values and details of caches. */
-export const valuesRoutes = (served: Served, port: 'main' | 'site'): readonly Route[] => [
-  { path: VALUES_ROUTE, isUngated: true, answer: ({ query }) => valuesReply(served, query, port) },
-  { path: DETAILS_ROUTE, isUngated: true, answer: ({ query }) => detailsReply(served, query) },
-];
-
-function valuesReply({ groups }: Served, query: Query, port: 'main' | 'site'): Reply {
-  if (groups === null) return NOT_DISTRIBUTED;
-  const scope = scopeOf(query);
-  if (port === 'site' && scope.kind !== 'site')
-    return textError(400, `name the site: ${VALUES_ROUTE}?site=NAME`);
-  if (!query.has('idle')) groups.values.watchFor(scope);
-  const body = groups.values.write(scope, query.get('known')?.[0] ?? '');
-  if (body === null) return NO_PLAN;
-  // zlib's default level saves a fifth over the one that other routes use.
-  return json({
-    size: body.length,
-    etag: '',
-    plain: () => Buffer.from(body),
-    gzipped: () => promisify(gzip)(body),
-  });
-}
-
-function scopeOf(query: Query): ValuesScope {
-  for (const kind of ['site', 'group'] as const) {
-    const name = query.get(kind)?.[0];
-    if (name !== undefined) return { kind, name };
-  }
-  return { kind: query.has('own') ? 'own' : 'all' };
-}
+/** Returns the route from which other monitors get the details of a cache. */
+export const detailsRoute = (served: Served): Route => ({
+  path: DETAILS_ROUTE,
+  isUngated: true,
+  answer: ({ query }) => detailsReply(served, query),
+});
 
 async function detailsReply(served: Served, query: Query): Promise<Reply> {
   const { groups, views } = served;
