@@ -10,6 +10,7 @@ import { FollowedNames } from './pipeline/followed-names.ts';
 import { goodPoll, refused } from './pipeline/testing/polling.ts';
 import { Statistics } from './stats/statistics.ts';
 import { cacheServer, settings, snapshotOf } from './testing/configs.ts';
+import { lifetimeOf } from './testing/links.ts';
 
 const self = monitorName('tm-1');
 const other = monitorName('tm-2');
@@ -18,7 +19,7 @@ const ignore = (): void => {};
 const used = settings({}, { distributedPolling: true, statPolling: false, shortHostnameOverride: self });
 
 /** A distributed monitor whose connections are all refused. It stops with the test. */
-function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
+function monitoringFor(t: TestContext, errors: string[] = [], lifetime = lifetimeOf(t)): Monitoring {
   t.mock.method(net, 'connect', refused);
   const context: MonitorContext = {
     self,
@@ -27,30 +28,31 @@ function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
     settings: () => used,
     secureContext: undefined,
     siteFiles: null,
+    lifetime,
     logs: createLogs(used.monitor.logs, { onDropped: ignore }),
     notifyPeers: ignore,
     onEvent: ignore,
     onError: (_component, message) => errors.push(message),
     onFault: (error) => assert.fail(String(error)),
   };
-  const monitoring = new Monitoring(context, {
+  return new Monitoring(context, {
     version: '1',
     statistics: new Statistics(self, ignore),
-    names: new FollowedNames({
-      log: context.logs.for('poll'),
-      backupFile: () => '',
-      requests: { passes: assert.fail, ask: assert.fail },
-      testerOf: assert.fail,
-    }),
-    fill: (config) => config,
+    access: {
+      names: new FollowedNames({
+        log: context.logs.for('poll'),
+        backupFile: () => '',
+        requests: { passes: assert.fail, ask: assert.fail },
+        testerOf: assert.fail,
+      }),
+      fill: (config) => config,
+    },
     fetchSnapshot: ignore,
     ownReport: assert.fail,
   });
-  t.after(() => monitoring.stop());
-  return monitoring;
 }
 
-function pollWell({ states, decider }: Monitoring): void {
+function pollWell({ states, mode: { decider } }: Monitoring): void {
   for (const poll of [1, 2].map(() => goodPoll({ monotonicMs: monotonicNow() }))) {
     states.record(poll);
     states.markPolled(poll.cache);
@@ -106,9 +108,8 @@ it('states and polls follow a change of ownership immediately', (t) => {
   monitoring.receive(cdnWith(['edge-1', 'edge-2'], [self, other]));
   const { distributed, states, polling } = monitoring;
   assert.ok(distributed !== null);
-  t.mock.method(distributed.ownership, 'recordReport', () => true);
   t.mock.getter(distributed.ownership, 'polledElsewhere', () => new Set([cacheName('edge-1')]));
-  distributed.memberReported(other, new Map(), 0);
+  distributed.redistribute();
   assert.deepEqual(
     [states.polledLocally.map(({ monitored }) => monitored.name), polling.size],
     [['edge-2'], 1],
@@ -138,8 +139,9 @@ it('a snapshot is in the timeline before the changes that it causes, and only on
 });
 
 it('a stopped monitor applies no snapshot', async (t) => {
-  const monitoring = monitoringFor(t);
-  await monitoring.stop();
+  const lifetime = lifetimeOf(t);
+  const monitoring = monitoringFor(t, [], lifetime);
+  await lifetime.disposeAsync();
   monitoring.receive(cdnWith(['edge-1']));
   assert.equal(monitoring.applied, null);
 });

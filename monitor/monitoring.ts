@@ -1,54 +1,44 @@
-import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
-import type { MonitoringConfig } from '../common/snapshot/monitoring.ts';
+import { type CdnName, type MonitorName, monitorName } from '../common/ids.ts';
 import type { Family } from '../common/snapshot/polling-protocols.ts';
 import { warningText } from '../common/snapshot/warning.ts';
 import { monotonicNow, systemTimers } from '../common/time.ts';
-import { shortHostname } from './config/settings.ts';
+import { type MonitorSettings, shortHostname } from './config/settings.ts';
 import type { MonitorContext, MonitorParts, OwnReport } from './fleet/context.ts';
 import { DistributedMode } from './fleet/distributed-mode.ts';
-import type { ExtraPolls } from './fleet/extra-polls.ts';
-import { Links } from './fleet/links/links.ts';
+import { ExtraPolls } from './fleet/extra-polls.ts';
+import { LegacyMode } from './fleet/legacy-mode.ts';
+import type { Mode, ShownGroups } from './fleet/mode.ts';
 import { MonitorFacts } from './fleet/monitor-facts.ts';
-import type { Peering } from './fleet/peering/peering.ts';
+import { Peering } from './fleet/peering/peering.ts';
 import { MissingAssignmentError, markFarTargets } from './fleet/plans/group-plan.ts';
 import type { Plan } from './fleet/plans/plan.ts';
 import { AnsweringCaches } from './fleet/snapshot-sync/answering-caches.ts';
-import type { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
+import { SnapshotSync } from './fleet/snapshot-sync/snapshot-sync.ts';
+import { sampleTrial } from './fleet/snapshot-sync/trial-polls.ts';
 import { CacheStates } from './health/cache-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import { CauseRecorder } from './history/recording/cause-recorder.ts';
 import { MonitorNews } from './history/recording/monitor-news.ts';
-import type { CombinedStates } from './peers/combined-states.ts';
-import type { Decider } from './peers/decider.ts';
+import { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
 import { lostFamily } from './peers/lost-family.ts';
 import { MovedCaches } from './peers/moved-caches.ts';
-import type { OlderPeers } from './peers/older-peers.ts';
-import { PeerRule } from './peers/peer-rule.ts';
+import { OlderPeers } from './peers/older-peers.ts';
 import { type GateScope, ReadinessGate } from './peers/readiness-gate.ts';
+import type { CacheAccess } from './pipeline/cache-access.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
-import type { FollowedNames } from './pipeline/followed-names.ts';
 import { HoldFile } from './pipeline/hold-file.ts';
 import { familiesOfHost } from './pipeline/host-families.ts';
-import type { PollProcessor } from './pipeline/poll-processor.ts';
+import { PollProcessor } from './pipeline/poll-processor.ts';
 import { ProtectionLoop } from './pipeline/protection-loop.ts';
-import type { StatDemand } from './pipeline/stat-demand.ts';
+import { StatDemand } from './pipeline/stat-demand.ts';
 import { type PlanInput, planMonitoring } from './planning/plan.ts';
 import { EventLoopStalls } from './poll/event-loop-stalls.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
-import type { ServedGroupsView } from './serve/served.ts';
 import type { Statistics } from './stats/statistics.ts';
+import { SwitchedServices } from './stats/switched-services.ts';
 import { growIfLarge, scheduleGc } from './v8-tuning.ts';
-import {
-  newCombinedStates,
-  newExtraPolls,
-  newOlderPeers,
-  newPeering,
-  newPolling,
-  newSnapshotSync,
-  newStatDemand,
-} from './wiring.ts';
 
 /** A snapshot, with the parts of its documents that a plan needs. */
 export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
@@ -56,118 +46,100 @@ export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
 export interface MonitoringOptions {
   readonly version: string;
   readonly statistics: Statistics;
-  readonly names: Pick<FollowedNames, 'caches' | 'followHosts'>;
-  /** Adds the addresses and passwords that only this monitor has. */
-  readonly fill: (config: MonitoringConfig) => MonitoringConfig;
+  /** Has the addresses and passwords that only this monitor knows. */
+  readonly access: Pick<CacheAccess, 'names' | 'fill'>;
   readonly ownReport: () => OwnReport;
   /** Asks Traffic Ops early. */
   readonly fetchSnapshot: () => void;
 }
 
-const NONE: ReadonlySet<CacheName> = new Set();
-
-/** Connects poll → parse → health → peers, and applies each snapshot to them in one step. */
+/** Connects poll → parse → own → decided → served, and applies each snapshot to them in one step. */
 export class Monitoring implements MonitorParts {
+  readonly states = new CacheStates();
+  readonly moved = new MovedCaches(this.states);
+  readonly history = new CdnHistory();
+  readonly answering = new AnsweringCaches(this);
+  /** Measured only with groups. */
+  readonly stalls: EventLoopStalls;
   readonly statistics: Statistics;
-  readonly polling: PollProcessor;
-  readonly statDemand: StatDemand;
-  readonly states: CacheStates;
-  readonly moved: MovedCaches;
   readonly peering: Peering;
   readonly olderPeers: OlderPeers;
-  readonly decider: Decider;
   readonly combined: CombinedStates;
   readonly protectionLoop: ProtectionLoop;
-  readonly history = new CdnHistory();
-  readonly causes: CauseRecorder;
-  readonly news = new MonitorNews(
-    () => this.self,
-    () => this.causes.starts,
-  );
-  readonly facts = new MonitorFacts({
-    self: () => this.self,
-    site: () => this.distributed?.known.config.sites.own ?? '',
-    links: () => this.links.all,
-  });
-  /** The parts of distributed mode, or null in legacy mode. */
+  readonly mode: Mode;
+  /** The same object as `mode`, for the routes and the history. Null in legacy mode. */
   readonly distributed: DistributedMode | null;
-  readonly extraPolls: ExtraPolls;
-  readonly links: Links;
-  readonly snapshots: SnapshotSync;
-  readonly answering: AnsweringCaches;
-  /** Measured only in distributed mode. */
-  readonly stalls = new EventLoopStalls(systemTimers);
   readonly gate: ReadinessGate;
+  readonly polling: PollProcessor;
+  readonly extraPolls: ExtraPolls;
+  readonly statDemand: StatDemand;
+  readonly snapshots: SnapshotSync;
+  readonly causes: CauseRecorder;
+  readonly news: MonitorNews;
+  readonly facts: MonitorFacts;
   readonly #context: MonitorContext;
-  readonly #fill: MonitoringOptions['fill'];
-  readonly #names: MonitoringOptions['names'];
+  readonly #options: MonitoringOptions;
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
   /** The latest snapshot received. In distributed mode it is applied only once an assignment exists. */
   #latest: ReceivedSnapshot | null = null;
   #warned: ReadonlySet<string> = new Set();
   /** The last result of `lostFamily`, which each report for the operator needs. */
   #lost: { readonly revision: number; readonly family: Family | null } = { revision: 0, family: null };
-  #isStopped = false;
 
   constructor(context: MonitorContext, options: MonitoringOptions) {
-    const { version, statistics, ownReport, fetchSnapshot } = options;
-    const { self, userAgent, startedMs, settings, siteFiles, logs, onEvent, onFault } = context;
+    const { version, statistics, access } = options;
+    const { self, startedMs, logs, lifetime, onEvent, onFault } = context;
+    const { states, history } = this;
+    const settings = (): MonitorSettings => context.settings().monitor;
     this.#context = context;
-    this.#fill = options.fill;
-    this.#names = options.names;
+    this.#options = options;
     this.statistics = statistics;
-    this.links = new Links({
-      self,
-      userAgent,
-      sitePem: siteFiles ? () => siteFiles.current.pem : undefined,
-      failuresOf: (member) => this.distributed?.known.roster.member(member).failures ?? 0,
-      onTimed: (group, durationMs) => this.distributed?.verdicts.run({ kind: 'timed', group, durationMs }),
-    });
-    this.states = new CacheStates();
-    this.moved = new MovedCaches(this.states);
-    this.answering = new AnsweringCaches(this, fetchSnapshot);
-    this.peering = newPeering(context, this);
-    this.olderPeers = newOlderPeers(context, this);
-    this.combined = newCombinedStates(context, this);
-    const holdFile = new HoldFile(() => settings().monitor.tmConfigBackupFile, logs.for('poll'));
+    this.stalls = lifetime.own(new EventLoopStalls(systemTimers));
+    this.peering = new Peering(onEvent);
+    this.olderPeers = new OlderPeers(this, logs.for('config'));
+    this.combined = this.#newCombined();
+    const holdFile = new HoldFile(() => settings().tmConfigBackupFile, logs.for('poll'));
     const intervalMs = (): number => this.#applied?.caches.parameters.healthIntervalMs ?? 0;
-    this.protectionLoop = new ProtectionLoop(
-      this.states,
-      this.combined,
-      holdFile,
-      intervalMs,
-      this.olderPeers,
+    this.protectionLoop = lifetime.own(
+      new ProtectionLoop(states, this.combined, holdFile, intervalMs, this.olderPeers),
     );
-    this.distributed = settings().monitor.distributedPolling ? this.#newDistributed(ownReport) : null;
-    const audience = { onEvent, notifyPeers: () => this.notifyPeers() };
-    this.decider =
-      this.distributed?.verdicts ?? new PeerRule(this.states, this.peering.states, this.combined, audience);
-    this.snapshots = newSnapshotSync(context, this, {
-      addresses: options.names.caches,
-      fill: options.fill,
-      fetchSnapshot,
-      onProgress: () => this.gate.update(),
-    });
+
+    this.distributed = settings().distributedPolling ? new DistributedMode(context, this) : null;
+    this.mode = this.distributed ?? new LegacyMode(context, this);
+    const { mode, distributed, stalls } = this;
+
+    this.gate = this.#newGate();
+    this.polling = lifetime.own(this.#newPolling());
+    this.extraPolls = lifetime.own(
+      new ExtraPolls({ ...context, gzip: this.polling.gzip, stalls, states, mode }),
+    );
+    this.statDemand = lifetime.own(
+      new StatDemand({ settings, log: logs.for('config'), onLackOfMemory: () => this.applyAgain() }),
+    );
+    const trySample = sampleTrial({ ...context, stalls, settings, fill: (config) => access.fill(config) });
+    this.snapshots = new SnapshotSync(context, this, access.names.caches, trySample);
     this.causes = new CauseRecorder({
-      own: { name: self, startedMs, version, site: settings().monitor.site?.name ?? '' },
-      add: (change) => this.history.log.add(change),
-      recorded: this.history.log,
-      distributed: this.distributed,
+      own: { name: self, startedMs, version, site: settings().site?.name ?? '' },
+      add: (change) => history.log.add(change),
+      recorded: history.log,
+      distributed,
       onFault,
     });
-    this.statDemand = newStatDemand(context, this);
-    this.gate = new ReadinessGate(
-      this.decider.views,
-      () =>
-        this.peering.waitingReason() ?? this.distributed?.waitingReason() ?? this.snapshots.waitingReason(),
-      () => this.distributed?.cutOffReason ?? null,
-      () => {
-        this.notifyPeers();
-        this.answering.gateOpened();
-      },
-    );
-    this.polling = newPolling(context, this);
-    this.extraPolls = newExtraPolls(context, this);
+    this.news = new MonitorNews(() => this.self, this.causes.starts);
+    const site = (): string => distributed?.known.config.sites.own ?? '';
+    this.facts = new MonitorFacts({ self: () => this.self, site, links: mode.links });
+  }
+
+  get cdn(): CdnName | null {
+    return this.#latest?.snapshot.cdn ?? null;
+  }
+
+  ownReport(): OwnReport {
+    return this.#options.ownReport();
+  }
+
+  fetchSnapshot(): void {
+    this.#options.fetchSnapshot();
   }
 
   /** It does nothing while the gate is closed, because a monitor that polled this one would only get a 503. */
@@ -198,7 +170,7 @@ export class Monitoring implements MonitorParts {
 
   /** Applies the latest snapshot with the current settings and assignment. */
   applyLatest(): void {
-    const plan = this.#isStopped ? null : this.#plan();
+    const plan = this.#context.lifetime.disposed ? null : this.#plan();
     if (plan === null) return;
     const warnings = [...plan.warnings, ...this.#apply(plan)].map(warningText);
     scheduleGc();
@@ -226,7 +198,7 @@ export class Monitoring implements MonitorParts {
   gateClosedReason(scope: GateScope = 'all'): string | null {
     const reason = this.gate.notReadyReason(scope);
     if (reason === null || this.states.isConfigured) return reason;
-    return this.distributed?.sources.waitingReason ?? reason;
+    return this.mode.assignmentReason ?? reason;
   }
 
   /** Returns the IP family over which all available caches of this monitor are down, or null. */
@@ -235,15 +207,15 @@ export class Monitoring implements MonitorParts {
     const revision = states.changeRevision + combined.revision;
     const protocol = this.#context.settings().monitor.cachePollingProtocol;
     if (revision !== this.#lost.revision)
-      this.#lost = { revision, family: lostFamily(this.decider.views.sorted, combined, protocol) };
+      this.#lost = { revision, family: lostFamily(this.mode.decider.views.sorted, combined, protocol) };
     return this.#lost.family;
   }
 
   /** Returns which group polls what, for `/api/monitor-groups`. */
-  groupsView(nowMs: number): ServedGroupsView {
+  groupsView(nowMs: number): ShownGroups {
     const { cdn = null, monitoring = null } = this.#applied?.snapshot ?? {};
     return (
-      this.distributed?.view(nowMs) ?? {
+      this.mode.view(nowMs) ?? {
         view: legacyView(cdn, monitoring, this.self, this.peering.states, nowMs),
         groupOf: () => null,
       }
@@ -253,9 +225,8 @@ export class Monitoring implements MonitorParts {
   /** Call it before the first snapshot. */
   async start(): Promise<void> {
     this.causes.starts.started();
-    if (this.distributed !== null) this.stalls.start();
-    await this.protectionLoop.start();
-    await this.distributed?.start();
+    await this.protectionLoop.start(this.#context.lifetime);
+    await this.mode.start();
   }
 
   /** Adds an event to the timeline, unless the clean stop of a peer or of a whole group is there already. */
@@ -276,32 +247,38 @@ export class Monitoring implements MonitorParts {
     this.causes.starts.stopped(Date.now());
   }
 
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.stalls.stop();
-    this.polling.stop();
-    this.statDemand.stop();
-    this.extraPolls.stop();
-    this.peering.stop();
-    this.snapshots.stop();
-    await this.distributed?.stop();
-    await this.links.client.close();
-    await this.protectionLoop.stop();
-  }
-
-  #newDistributed(ownReport: () => OwnReport): DistributedMode {
-    return new DistributedMode(this.#context, this, {
-      cdn: () => this.#latest?.snapshot.cdn ?? null,
-      ownReport,
-      servesOwnVerdicts: () => this.gateClosedReason('local') === null,
-      onPlanChange: () => this.applyAgain(),
-      onOwnershipChange: () => this.#updateOwnership(),
-      onProgress: () => this.gate.update(),
+  #newCombined(): CombinedStates {
+    const { onEvent } = this.#context;
+    const hasStatPolls = (): boolean => this.#applied?.caches.settings.statPolling === true;
+    return new CombinedStates({
+      deliveryServices: new SwitchedServices(this.statistics.services, onEvent, hasStatPolls),
+      onEvent,
+      onChange: (cache, timeMs) => this.history.cacheChanged(cache, this.peering.states.available, timeMs),
+      endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
+      measure: (caches) => this.mode.trafficOf(caches.map(({ state }) => state)),
     });
   }
 
-  get #polledElsewhere(): ReadonlySet<CacheName> {
-    return this.distributed?.ownership.polledElsewhere ?? NONE;
+  #newGate(): ReadinessGate {
+    const { mode, peering } = this;
+    return new ReadinessGate(
+      mode.decider.views,
+      () => peering.waitingReason() ?? mode.waitingReason() ?? this.snapshots.waitingReason(),
+      () => mode.cutOffReason,
+      () => {
+        this.notifyPeers();
+        this.answering.gateOpened();
+      },
+    );
+  }
+
+  #newPolling(): PollProcessor {
+    const [context, { states, statistics, gate }] = [this.#context, this];
+    return new PollProcessor({
+      ...{ ...context, seed: context.self, states, statistics, gate, decider: this.mode.decider },
+      onError: (message) => context.onError('poll', message),
+      onWarning: (message) => context.logs.for('config').warning(message),
+    });
   }
 
   /** Returns null while there is no snapshot, or no usable assignment. */
@@ -310,9 +287,8 @@ export class Monitoring implements MonitorParts {
     const { onError } = this.#context;
     try {
       const { snapshot } = this.#latest;
-      const followed = this.snapshots.follow(snapshot);
-      const current = this.distributed?.reports.statuses.apply(followed) ?? followed;
-      const monitoring = this.#fill(current.monitoring);
+      const { snapshot: current, assignment } = this.mode.prepare(this.snapshots.follow(snapshot));
+      const monitoring = this.#options.access.fill(current.monitoring);
       const plan = planMonitoring({
         ...this.#latest,
         snapshot: monitoring === current.monitoring ? current : { ...current, monitoring },
@@ -320,7 +296,7 @@ export class Monitoring implements MonitorParts {
         self: this.self,
         hostFamilies: familiesOfHost(),
         olderPeers: this.olderPeers.names,
-        assignment: this.distributed?.addresses.apply(this.distributed.sources) ?? null,
+        assignment,
       });
       // The routes serve the documents as Traffic Ops sent them.
       return { ...plan, snapshot };
@@ -334,22 +310,21 @@ export class Monitoring implements MonitorParts {
 
   /** Gives each part its piece of the plan. Returns the warnings of the statistics. */
   #apply(plan: Plan): readonly string[] {
-    const { snapshot, caches, targets, peers, groups } = plan;
-    const [health, { settings }] = [this.statDemand.applying(caches), caches];
+    const { snapshot, caches, targets, peers } = plan;
+    const [{ mode }, health] = [this, this.statDemand.applying(caches)];
     const nowMs = Date.now();
     this.causes.applying(plan, nowMs);
     this.gate.update();
     this.#applied = { snapshot, caches };
-    if (groups !== null) this.distributed?.ownership.configure(groups.ownership);
+    mode.divide(plan);
     this.causes.reviewOwnership(nowMs);
     const newNames = this.snapshots.applying(plan);
-    this.states.apply({ ...health, others: this.decider, newNames, polledElsewhere: this.#polledElsewhere });
+    this.states.apply({ ...health, others: mode.decider, newNames, polledElsewhere: mode.polledElsewhere });
     this.peering.apply(peers);
     const warnings = this.#applyPolls(caches, targets);
     this.extraPolls.apply(caches);
     // This recounts the delivery services, so the statistics must have their config by now.
-    this.decider.apply({ health, settings }, nowMs);
-    if (groups !== null) this.distributed?.apply(groups, groups.verdicts, newNames);
+    mode.apply(plan, newNames, nowMs);
     this.snapshots.connect(plan);
     this.#followHosts(caches, targets);
     this.gate.update();
@@ -357,7 +332,7 @@ export class Monitoring implements MonitorParts {
   }
 
   #applyPolls(caches: CachePlan, targets: readonly PollTarget[]): readonly string[] {
-    const elsewhere = this.#polledElsewhere;
+    const elsewhere = this.mode.polledElsewhere;
     const own = targets.filter(({ cache }) => !elsewhere.has(cache));
     const others = targets.filter(({ cache }) => elsewhere.has(cache));
     growIfLarge(own.length, caches.parameters.healthIntervalMs, caches.settings.statPolling);
@@ -367,19 +342,19 @@ export class Monitoring implements MonitorParts {
 
   #followHosts({ monitoring }: CachePlan, targets: readonly PollTarget[]): void {
     const exporters = targets.filter(
-      ({ cache }) => monitoring.caches.get(cache)?.managementAddress && !this.#polledElsewhere.has(cache),
+      ({ cache }) => monitoring.caches.get(cache)?.managementAddress && !this.mode.polledElsewhere.has(cache),
     );
     const urls = exporters.flatMap(({ probes: [probe] }) => (probe?.kind === 'http' ? probe.url : []));
-    this.#names.followHosts([...this.snapshots.monitorUrls, ...urls]);
+    this.#options.access.names.followHosts([...this.snapshots.monitorUrls, ...urls]);
   }
 
   /** Moves caches between this monitor and others under the same plan, after a failover or a handover. */
-  #updateOwnership(): void {
-    if (this.#applied === null || this.#isStopped) return;
+  updateOwnership(): void {
+    if (this.#applied === null || this.#context.lifetime.disposed) return;
     const { caches } = this.#applied;
     this.causes.reviewOwnership(Date.now());
     this.gate.update();
-    this.states.setPolledElsewhere(this.#polledElsewhere);
+    this.states.setPolledElsewhere(this.mode.polledElsewhere);
     this.gate.update();
     const { targets } = planTargets(caches.monitoring, caches.settings.cachePollingProtocol);
     this.#applyPolls(caches, markFarTargets(targets, caches.health.monitoredCaches));

@@ -1,10 +1,12 @@
 import type { RequestListener } from 'node:http';
+import type { Lifetime } from '../common/lifetime.ts';
 import { stackOf } from '../common/log.ts';
 import { monotonicNow } from '../common/time.ts';
 import { announcementOf, NEWS_ROUTE } from './api/paths.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import type { SitePem } from './fleet/links/certificate.ts';
 import { FACTS_TICK_MS } from './fleet/monitor-facts.ts';
+import type { MonitorNews } from './history/recording/monitor-news.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import type { GateScope } from './peers/readiness-gate.ts';
 import { Recount } from './peers/recount.ts';
@@ -32,13 +34,11 @@ export interface ServingOptions extends Pick<HistoryServiceOptions, 'links' | 'i
   readonly events: EventStream;
   readonly notifications: ChangeNotifications;
   readonly siteNotifications: ChangeNotifications;
-  /** Returns the `MonitorNews`, or null if there is none. */
-  readonly news: () => string | null;
+  readonly lifetime: Lifetime;
+  readonly news: MonitorNews;
   readonly counters: Parameters<typeof monitorState>[1];
   readonly logs: MonitorLogs;
-  /** Undefined without the key `site`. */
-  readonly sitePem: (() => SitePem) | undefined;
-  readonly pollCertificates: () => CertificatesInUse['polls'];
+  readonly access: { readonly certificates: CertificatesInUse['polls'] };
   readonly gateClosedReason: (scope: GateScope) => string | null;
   /** Returns the reason why this monitor is not ready, or null if it is. */
   readonly notReadyReason: () => string | null;
@@ -51,26 +51,23 @@ export class Serving {
   readonly #statsd: StatsdSender;
   readonly #mdm: MdmSender;
   readonly #listeners: Listeners;
-  readonly #certificates: CertificateWatch;
   readonly #history: HistoryService;
   readonly #requestCounters = new RequestCounters((address, userAgent) =>
     this.#options.served.routers.asked(address, monotonicNow(), userAgent),
   );
-  readonly #newsTimer = setInterval(() => this.sendNews(), NEWS_MS).unref();
-  readonly #factsTimer = setInterval(() => this.#sendFacts(), FACTS_TICK_MS).unref();
   #pages: StaticPages = new Map();
   #site: SiteListener | null = null;
 
   constructor(options: ServingOptions) {
     this.#options = options;
-    const { served, counters, notReadyReason, logs } = options;
+    const { served, counters, notReadyReason, logs, lifetime } = options;
     const ownCertificates = new OwnCertificates();
     const metrics = new MetricsRegistry({
       state: () => ({
         ...monitorState(served, counters, this.#requestCounters, notReadyReason() === null),
         certificateExpiries: ownCertificates.expiries({
           https: this.#listeners.chain,
-          polls: options.pollCertificates(),
+          polls: options.access.certificates,
           ops: served.settings().ops,
         }),
       }),
@@ -82,8 +79,8 @@ export class Serving {
       monitor: () => shortHostname(served.settings()),
       log: logs.for('statsd'),
     };
-    this.#statsd = new StatsdSender(statsd);
-    this.#mdm = new MdmSender(statsd);
+    this.#statsd = lifetime.own(new StatsdSender(statsd));
+    this.#mdm = lifetime.own(new MdmSender(statsd));
     this.#history = new HistoryService({
       served,
       links: options.links,
@@ -95,7 +92,10 @@ export class Serving {
         ),
     });
     this.#listeners = this.#createListeners(metrics);
-    this.#certificates = new CertificateWatch(this.#listeners, logs.for('serve'));
+    lifetime.defer(() => this.#close());
+    lifetime.own(new CertificateWatch(this.#listeners, logs.for('serve')));
+    lifetime.every(NEWS_MS, () => this.sendNews());
+    lifetime.every(FACTS_TICK_MS, () => this.#sendFacts());
   }
 
   /** Opens the configured listeners. If that fails, it throws and keeps the old ones. */
@@ -135,24 +135,19 @@ export class Serving {
   /** Sends the `MonitorNews` to the monitors that listen. */
   sendNews(): void {
     const { news, notifications, siteNotifications } = this.#options;
-    const line = news();
+    const line = news.write();
     if (line !== null) for (const listeners of [notifications, siteNotifications]) listeners.sendNews(line);
   }
 
-  async stop(): Promise<void> {
-    clearInterval(this.#newsTimer);
-    clearInterval(this.#factsTimer);
-    this.#options.events.close();
-    this.#options.notifications.close();
-    this.#options.siteNotifications.close();
-    this.#certificates.stop();
+  /** The history is saved while the last responses finish. */
+  async #close(): Promise<void> {
+    const { events, notifications, siteNotifications } = this.#options;
+    for (const streams of [events, notifications, siteNotifications]) streams.close();
     await Promise.all([
       this.#history.stop(),
       this.#listeners.close(CLOSE_GRACE_MS),
       this.#site?.close(CLOSE_GRACE_MS),
     ]);
-    this.#statsd.stop();
-    this.#mdm.stop();
   }
 
   #sendFacts(): void {

@@ -1,5 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
 import { monitorName } from '../common/ids.ts';
+import { Lifetime } from '../common/lifetime.ts';
 import { messageOf, stackOf } from '../common/log.ts';
 import { checkReplacement } from '../common/pem.ts';
 import { hostsOfSite, listedSites } from '../common/sites/listed-sites.ts';
@@ -26,12 +27,13 @@ import { Statistics } from './stats/statistics.ts';
 /** The share of the heap that the names and texts of all statistics may use. */
 const HISTORY_HEAP_SHARE = 0.4;
 
-/** One Traffic Monitor. Creates, starts and stops its three parts: `Snapshots` → `Monitoring` → `Serving`. */
+/** One Traffic Monitor. Creates and starts its three parts: `Snapshots` → `Monitoring` → `Serving`. */
 export class TrafficMonitor {
   readonly monitoring: Monitoring;
   readonly #snapshots: Snapshots;
   readonly #serving: Serving;
   readonly #logs: MonitorLogs;
+  readonly #lifetime = new Lifetime((error) => this.reportUnexpected(error));
   readonly #events: EventRing;
   readonly #eventStream: EventStream;
   readonly #notifications = new ChangeNotifications();
@@ -53,6 +55,8 @@ export class TrafficMonitor {
     this.#logs = logs;
     this.#events = new EventRing(settings.monitor.maxEvents);
     this.#eventStream = new EventStream(this.#events, identity.startedMs.toString(36));
+    const lifetime = this.#lifetime;
+    lifetime.own(this.#disk);
     this.#access = new CacheAccess({
       settings: () => this.#settings.monitor,
       environment: process.env,
@@ -61,6 +65,9 @@ export class TrafficMonitor {
       testerOf: (cache) => this.monitoring.snapshots.testerOf(cache),
       onChange: () => this.monitoring.applyAgain(),
     });
+    lifetime.own(this.#access);
+    // The feed may wait for a slow disk, so it stops after the polls.
+    lifetime.defer(() => this.#snapshots.feed.stop());
     const { site } = settings.monitor;
     this.#siteFiles =
       site &&
@@ -73,6 +80,7 @@ export class TrafficMonitor {
         log: logs.for('groups'),
         onChange: ({ pem }) => this.#serving.renewSiteCertificate(pem),
       });
+    if (this.#siteFiles !== null) lifetime.own(this.#siteFiles);
     this.monitoring = this.#newMonitoring(identity);
     this.#snapshots = this.#newSnapshots(identity);
     this.#credentials = new CredentialFiles({
@@ -83,6 +91,7 @@ export class TrafficMonitor {
       },
       log: logs.for('traffic-ops'),
     });
+    lifetime.own(this.#credentials);
     this.#serving = this.#newServing(identity);
   }
 
@@ -134,13 +143,7 @@ export class TrafficMonitor {
     this.#serving.sendNews();
     this.monitoring.distributed?.sources.reportNow();
     await new Promise((resolve) => setTimeout(resolve, drainMs));
-    await this.#serving.stop();
-    await this.monitoring.stop();
-    this.#credentials.stop();
-    this.#siteFiles?.stop();
-    await this.#snapshots.feed.stop();
-    await this.#access.stop();
-    await this.#disk.stop();
+    await this.#lifetime.disposeAsync();
   }
 
   /** Logs and counts an error, such as a failed reload. */
@@ -205,6 +208,7 @@ export class TrafficMonitor {
       secureContext: () => this.#access.secureContext,
       siteFiles: this.#siteFiles,
       logs: this.#logs,
+      lifetime: this.#lifetime,
       notifyPeers: () => {
         this.#notifications.publish();
         this.#siteNotifications.publish();
@@ -216,8 +220,7 @@ export class TrafficMonitor {
     const historyBytes = getHeapStatistics().heap_size_limit * HISTORY_HEAP_SHARE;
     return new Monitoring(context, {
       version: identity.version,
-      names: this.#access.names,
-      fill: (config) => this.#access.fill(config),
+      access: this.#access,
       statistics: new Statistics(context.self, context.onEvent, historyBytes),
       fetchSnapshot: () => this.#snapshots.feed.pollSoon(),
       ownReport: () => ({
@@ -231,17 +234,16 @@ export class TrafficMonitor {
   }
 
   #newServing(identity: Identity): Serving {
-    const siteFiles = this.#siteFiles;
     return new Serving({
-      links: this.monitoring.links,
-      isShortOfCpu: () => this.monitoring.distributed?.known.pace.isShortOfCpu === true,
-      sitePem: siteFiles === null ? undefined : () => siteFiles.current.pem,
-      pollCertificates: () => this.#access.certificates,
+      lifetime: this.#lifetime,
+      links: this.monitoring.mode.links,
+      isShortOfCpu: () => this.monitoring.mode.pace.isShortOfCpu,
+      access: this.#access,
       served: this.#served(identity),
       events: this.#eventStream,
       notifications: this.#notifications,
       siteNotifications: this.#siteNotifications,
-      news: () => this.monitoring.news.write(),
+      news: this.monitoring.news,
       counters: this.monitoring.polling.counters,
       logs: this.#logs,
       gateClosedReason: (scope) => this.monitoring.gateClosedReason(scope),
@@ -268,7 +270,7 @@ export class TrafficMonitor {
     return {
       identity,
       states: monitoring.states,
-      views: monitoring.decider.views,
+      views: monitoring.mode.decider.views,
       combined: monitoring.combined,
       outliers: monitoring.protectionLoop.outliers,
       peering: monitoring.peering,

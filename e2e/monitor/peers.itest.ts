@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type CacheName, monitorName } from '../../common/ids.ts';
 import { sleep, until } from '../../common/testing/waiting.ts';
-import { PeerConnection } from '../../monitor/fleet/peering/peer-poller.ts';
+import { PeerConnection } from '../../monitor/fleet/peering/peer-connection.ts';
 import type { FetchOutcome } from '../../monitor/poll/fetch-outcome.ts';
 import { type MonitorChild, MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { freePort } from '../../monitor/testing/servers.ts';

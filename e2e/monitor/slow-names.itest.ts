@@ -29,7 +29,7 @@ const source = (file: string): string => JSON.stringify(import.meta.resolve(`../
 const programFor = (port: number): string => `
   import { HttpClient } from ${source('common/http/client.ts')};
   import { HttpExchange } from ${source('common/traffic-ops/exchange.ts')};
-  import { PeerConnection } from ${source('monitor/fleet/peering/peer-poller.ts')};
+  import { PeerConnection } from ${source('monitor/fleet/peering/peer-connection.ts')};
   const { signal } = new AbortController();
   const options = { intervalMs: 1000, timeoutMs: 600000, keepAlive: true, accept: '*/*', maxBodyBytes: 100 };
   const clients = {

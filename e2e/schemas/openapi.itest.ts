@@ -44,6 +44,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^SnapshotState.trial/,
   // A Go monitor in a group, which the simulation has.
   /^Observations.olderMembers/,
+  // A member that is cut off, which the simulation has too.
+  /^Observations.isCutOff/,
   // Traffic Ops 8 does not send it.
   /^SnapshotFetch.stats.tm_path$/,
   // Holds, relapses of a minimum, and outliers.
@@ -166,7 +168,7 @@ test('every response matches the OpenAPI description, and they confirm all of it
   const urls = [
     ...urlsOf(document, { caches: caches.slice(0, 4), service, site: near.site }),
     reportPath({ group: 'other', layout: layoutOf(cdn), relay: fleet.monitors.map(({ site }) => site) }),
-    reportPath({ group: 'other', layout: layoutOf(cdn), ownRevision: 0 }),
+    reportPath({ group: 'main' }),
     ...[layoutOf(cdn), 'other'].map((layout) => reportPath({ group: 'other', layout, values: 'idle' })),
     '/api/history?missing=0-1',
     ...[...storedMoments, NOW].map((at) => `/api/moment?at=${at}`),

@@ -97,7 +97,7 @@ export function starve(cdn: SimulatedCdn, monitor: SimulatedMonitor, gapMs: numb
 
 /** Keeps a monitor reporting, but lets it start no probes and second opinions. */
 export function stopTicks(monitor: SimulatedMonitor): void {
-  const verdicts = monitor.read((mode) => mode.verdicts);
+  const verdicts = monitor.read((mode) => mode.decider);
   const run = verdicts.run.bind(verdicts);
   verdicts.run = (input) => input.kind !== 'tick' && run(input);
 }

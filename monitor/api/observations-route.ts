@@ -70,7 +70,6 @@ export const reportRequest = named(
       ),
       wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
       wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
-      ownRevision: integer('Set by a member of the same group: `revision` in the last `own`, or 0.'),
       values: oneOf(
         ['idle', 'watched'],
         'Asks for `values`. With `watched`, a client reads them, so those that are passed on refresh more often.',
@@ -267,16 +266,8 @@ export const observations = object(
       'The hash of the addresses and ports of all caches. Rows without `endpoint` are about these.',
     ),
     snapshotId: string('As `id` in `/api/snapshot-state`. Monitors of 0.5.0 read it instead of `endpoints`.'),
-    own: about(
-      object(
-        {
-          revision: integer('Changes with `verdicts`.'),
-          lastPollMs: nullable(timeMs('The latest poll of any of these caches')),
-        },
-        { verdicts: list(tuple([{ verdict: verdictRow }, { runs }]), 'Absent if `ownRevision` is current.') },
-      ),
-      'The verdicts of `/publish/CrStates?raw`. Only with `ownRevision` and the same layout, and while that route answers.',
-    ),
+    isCutOff: boolean('True while the sender is cut off from the caches. Only for a member of its group.'),
+    lastPollMs: timeMs("For a member of the sender's group, the sender's latest poll of any cache"),
     values: unchecked(
       about(reportedValues, 'Load, traffic and capacity of the caches. Only if the request asks for them.'),
     ),

@@ -8,6 +8,9 @@ export const SNAPSHOT_STATE_ROUTE = '/api/snapshot-state';
 export const SECOND_OPINION_ROUTE = '/api/second-opinion';
 export const NEWS_ROUTE = '/api/verdict-news';
 
+/** The own verdicts of a monitor, so that none returns to its source. */
+export const RAW_VERDICTS = '/publish/CrStates?raw';
+
 /** Asks for findings in `/publish/CrStates`. It is a header, so that the URL stays that of the Go monitor. */
 export const FINDINGS_HEADER = 'tm-findings';
 

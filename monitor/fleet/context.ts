@@ -1,5 +1,6 @@
 import type { Reach } from '../../common/assignment/reach.ts';
 import type { CdnName, MonitorName } from '../../common/ids.ts';
+import type { Lifetime } from '../../common/lifetime.ts';
 import type { Settings } from '../config/settings.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
@@ -7,6 +8,7 @@ import type { MonitorLogs } from '../log/logs.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import type { MovedCaches } from '../peers/moved-caches.ts';
 import type { OlderPeers } from '../peers/older-peers.ts';
+import type { ReadinessGate } from '../peers/readiness-gate.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
@@ -14,7 +16,7 @@ import type { Statistics } from '../stats/statistics.ts';
 import type { MemberReport } from './assignment/member-lease.ts';
 import type { ExtraPolls } from './extra-polls.ts';
 import type { OnNews } from './links/change-listener.ts';
-import type { Links } from './links/links.ts';
+import type { Mode } from './mode.ts';
 import type { Peering } from './peering/peering.ts';
 import type { CertificateFiles } from './sites/certificate-files.ts';
 
@@ -29,6 +31,7 @@ export interface MonitorContext {
   /** Null without the key `site`. */
   readonly siteFiles: Pick<CertificateFiles, 'current'> | null;
   readonly logs: MonitorLogs;
+  readonly lifetime: Lifetime;
   /** Tells other monitors to poll this one early. */
   readonly notifyPeers: () => void;
   readonly onEvent: (event: AvailabilityEvent) => void;
@@ -37,38 +40,42 @@ export interface MonitorContext {
   readonly onFault: (error: unknown) => void;
 }
 
-/** The parts that a monitor has in both modes. `polling` and `extraPolls` are created after distributed mode. */
+/**
+ * The parts that a monitor has in both modes, and the calls that point up to `Monitoring`. A mode is created before the
+ * parts from `gate` on, so it must not read those in its constructor.
+ */
 export interface MonitorParts {
-  readonly polling: PollProcessor;
-  readonly extraPolls: ExtraPolls;
   readonly stalls: EventLoopStalls;
   readonly states: CacheStates;
   readonly combined: CombinedStates;
   readonly statistics: Statistics;
-  readonly links: Links;
-  /** In distributed mode, its peers are the other members of this monitor's group. */
+  /** With groups, its peers are the other members of this monitor's group. */
   readonly peering: Peering;
   readonly olderPeers: OlderPeers;
   readonly moved: MovedCaches;
+  readonly mode: Mode;
+  readonly gate: ReadinessGate;
+  readonly polling: PollProcessor;
+  readonly extraPolls: ExtraPolls;
+  readonly causes: {
+    readonly starts: { receiveEtag(peer: MonitorName, etag: string, timeMs: number): void };
+  };
   readonly onNews: OnNews;
+  /** The CDN of the latest snapshot, even if that is not applied yet. */
+  readonly cdn: CdnName | null;
+  ownReport(): OwnReport;
+  /** Makes a new plan from the latest snapshot. */
+  applyAgain(): void;
+  /** Follows a change of `mode.polledElsewhere` under the same plan. */
+  updateOwnership(): void;
+  /** Asks Traffic Ops early. */
+  fetchSnapshot(): void;
+  /** As in `MonitorContext`, but only while this monitor answers them. */
+  notifyPeers(): void;
 }
 
 /** The members of the report for the operator that do not come from the verdicts. */
 export interface OwnReport
   extends Pick<MemberReport, 'notReadyReason' | 'trafficOpsProblem' | 'diskProblem' | 'memoryProblem'> {
   readonly reach: Omit<Reach, 'caches'>;
-}
-
-export interface DistributedOptions {
-  /** Returns the CDN of the latest snapshot, even if that is not applied yet. */
-  readonly cdn: () => CdnName | null;
-  readonly ownReport: () => OwnReport;
-  /** Returns true if `?raw` is answered. */
-  readonly servesOwnVerdicts: () => boolean;
-  /** Called when a new assignment or another monitor's statuses need a new plan. */
-  readonly onPlanChange: () => void;
-  /** Called when `ownership.polledElsewhere` changes under the same assignment. */
-  readonly onOwnershipChange: () => void;
-  /** Called when the readiness gate may have less to wait for. */
-  readonly onProgress: () => void;
 }

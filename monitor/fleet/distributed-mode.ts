@@ -1,38 +1,42 @@
 import { randomBytes } from 'node:crypto';
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
+import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { ReachMatrix } from '../api/map-routes.ts';
 import { hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheView } from '../peers/cache-view.ts';
-import type { GroupsView } from '../peers/groups-view.ts';
-import type { PeerAnswer } from '../peers/peer-answer.ts';
-import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
+import type { PeerContact, PeerStates } from '../peers/peer-states.ts';
+import type { Traffic } from '../peers/room.ts';
 import type { Assignment } from './assignment/offers.ts';
 import { AssignmentSources } from './assignment/sources.ts';
 import { OlderMonitors } from './compat/older-monitors.ts';
-import type { DistributedOptions, MonitorContext, MonitorParts } from './context.ts';
-import { newExchanges } from './exchanges.ts';
+import type { MonitorContext, MonitorParts } from './context.ts';
 import { groupsView } from './groups-view.ts';
+import { Links } from './links/links.ts';
 import { MemberAddresses } from './links/member-addresses.ts';
 import { MemberReporter } from './member-reporter.ts';
+import type { Mode, ShownGroups } from './mode.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
 import { overdueWarning, takeoverWarnings } from './ownership/ownership-warnings.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
 import { GroupPeering } from './peering/group-peering.ts';
-import type { GroupPlan } from './plans/group-plan.ts';
-import type { VerdictsPlan } from './plans/verdicts-plan.ts';
+import type { LinkPoller } from './peering/link-poller.ts';
+import { Members } from './peering/members.ts';
+import type { Plan } from './plans/plan.ts';
 import { reachMatrix } from './reach-matrix.ts';
 import type { SiteSplit } from './reports/other-sites.ts';
 import { ReportExchange } from './reports/report-exchange.ts';
 import type { Report, ReportRequest } from './reports/report-format.ts';
 import type { Sender } from './reports/senders.ts';
 import { Sites } from './sites/sites.ts';
-import type { StatisticsExchange } from './statistics/statistics-exchange.ts';
-import type { RemoteDetails } from './values/remote-details.ts';
+import { StatisticsExchange } from './statistics/statistics-exchange.ts';
+import { trafficOf } from './values/polled-values.ts';
+import { RemoteDetails } from './values/remote-details.ts';
 import { ValuesExchange } from './values/values-exchange.ts';
 import { type Actors, VerdictLoop } from './verdict-loop.ts';
 import type { Verdicts } from './verdicts/knowledge.ts';
+import type { Pace } from './verdicts/pace.ts';
 import { StateMachine } from './verdicts/state-machine.ts';
 import { TICK_MS } from './verdicts/timing.ts';
 
@@ -40,63 +44,58 @@ import { TICK_MS } from './verdicts/timing.ts';
 const TICK_INTERVAL_MS = 1000;
 
 /** Creates and connects the parts that distributed mode adds. See docs/concepts/distributed-mode.md. */
-export class DistributedMode implements GroupNews {
+export class DistributedMode implements Mode, GroupNews, Actors {
+  readonly decider: VerdictLoop;
+  readonly links: Links;
   readonly sources: AssignmentSources;
   readonly addresses: MemberAddresses;
   readonly ownership: CacheOwnership;
-  readonly verdicts: VerdictLoop;
   readonly reports: ReportExchange;
   readonly peering: GroupPeering;
   /** The exchange of statistics, or null on a developer's monitor. */
   readonly exchange: StatisticsExchange | null;
   readonly values: ValuesExchange;
   readonly details: RemoteDetails;
+  readonly parts: MonitorParts;
+  readonly log: Log;
   readonly #context: MonitorContext;
-  readonly #parts: MonitorParts;
-  readonly #options: DistributedOptions;
-  readonly #log: Log;
   readonly #sites: Sites | null;
-  readonly #older: OlderMonitors;
-  #timers: readonly NodeJS.Timeout[] = [];
   #assignment: Assignment | null = null;
 
-  constructor(context: MonitorContext, parts: MonitorParts, options: DistributedOptions) {
-    this.#context = context;
-    this.#parts = parts;
-    this.#options = options;
-    const { self, settings, siteFiles } = context;
-    const { states, combined, moved } = parts;
-    const log = context.logs.for('groups');
+  constructor(context: MonitorContext, parts: MonitorParts) {
+    const { self, settings, siteFiles, logs, lifetime } = context;
+    const { states, combined, stalls, moved, statistics } = parts;
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
-    const verdicts = this.#newVerdicts(!isDeveloperMonitor);
-    const older = new OlderMonitors({ verdicts, moved, isDeveloperMonitor });
-    this.#log = log;
-    this.#older = older;
-    this.verdicts = verdicts;
-    const extraPolls = {
-      get withOpinions() {
-        return parts.extraPolls.withOpinions;
-      },
-      opinionsOf: (cache: CacheName) => parts.extraPolls.opinionsOf(cache),
-    };
-    this.values = new ValuesExchange({
-      self,
-      links: parts.links,
+    const log = logs.for('groups');
+    const machine = new StateMachine(self);
+    const verdicts = new VerdictLoop({
+      ...context,
       states,
-      verdicts,
-      extraPolls,
-      now: monotonicNow,
+      combined,
+      stalls,
+      machine,
+      isShared: !isDeveloperMonitor,
+      actors: this,
     });
+    const older = new OlderMonitors({ verdicts, moved, isDeveloperMonitor });
+    const links = new Links({
+      ...context,
+      failuresOf: (member) => machine.known.roster.member(member).failures,
+      onTimed: (group, durationMs) => verdicts.run({ kind: 'timed', group, durationMs }),
+    });
+    this.#context = context;
+    this.parts = parts;
+    this.log = log;
+    this.decider = verdicts;
+    this.links = lifetime.own(links);
+    this.values = new ValuesExchange({ self, links, parts, verdicts, now: monotonicNow });
     this.reports = new ReportExchange({
+      ...{ states, combined, moved },
       key: randomBytes(12).toString('base64url'),
       verdicts,
       older,
-      states,
-      combined,
-      moved,
       values: this.values,
-      ownCaches: () => (options.servesOwnVerdicts() ? this.ownCaches : null),
-      olderMembers: () => parts.peering.states.older,
+      members: parts.peering.states,
       unreachedGroups: () => this.peering.unreachedGroups(),
       onStatuses: (group) => this.#statusesChanged(group),
     });
@@ -105,95 +104,121 @@ export class DistributedMode implements GroupNews {
       answersAt: (member, url) => this.peering.answersAt(member, url),
       log,
     });
-    this.peering = this.#newPeering(isDeveloperMonitor);
+    const { addresses, reports, values } = this;
+    this.peering = new GroupPeering({
+      ...{ ...context, isDeveloperMonitor, log, parts, links, addresses, verdicts, reports, values, older },
+      members: new Members(parts, verdicts, older),
+      onAnswer: (reporter, caches) => {
+        if (this.ownership.recordReport(reporter, caches)) this.#ownershipChanged();
+      },
+    });
     this.ownership = new CacheOwnership({ self, states, members: parts.peering.states, news: this });
     const { takeovers } = this.ownership;
     this.#sites =
-      siteFiles && new Sites({ siteFiles, log, takeovers, groups: this.peering, news: this.reports.sites });
-    this.sources = this.#newSources();
-    const { exchange, details } = newExchanges(context, parts, this);
-    this.exchange = exchange;
-    this.details = details;
+      siteFiles && new Sites({ siteFiles, log, takeovers, groups: this.peering, news: reports.sites });
+    this.sources = lifetime.own(this.#newSources());
+    for (const part of [addresses, this.poller]) lifetime.own(part);
+    this.details = new RemoteDetails({
+      client: links.client,
+      now: monotonicNow,
+      wallNow: Date.now,
+      cdn: () => machine.known.config.cdn,
+      pathsTo: (cache) => values.pathsTo(cache, this.pollersOf(cache)),
+    });
+    const sources = { links, statistics, observed: machine.known.caches, log: logs.for('statistics') };
+    this.exchange = isDeveloperMonitor ? null : new StatisticsExchange({ ...sources, mode: this });
+    if (this.exchange !== null) this.poller.add(this.exchange);
   }
 
   async start(): Promise<void> {
-    const every = (ms: number, tick: () => void): NodeJS.Timeout =>
-      setInterval(() => {
-        try {
-          tick();
-        } catch (error) {
-          this.#context.onFault(error);
-        }
-      }, ms);
-    const tickVerdicts = (): void => {
-      this.verdicts.run({ kind: 'tick', newsDelayMs: this.peering.newsDelayMs });
+    const { lifetime } = this.#context;
+    this.parts.stalls.start();
+    lifetime.every(TICK_INTERVAL_MS, () => this.#tick());
+    lifetime.every(TICK_MS, () => {
+      this.decider.run({ kind: 'tick', newsDelayMs: this.poller.newsDelayMs });
       // The gate must stay open once the waits for second opinions have ended, because new ones may begin.
-      this.#options.onProgress();
-    };
-    this.#timers = [every(TICK_INTERVAL_MS, () => this.#tick()), every(TICK_MS, tickVerdicts)];
+      this.parts.gate.update();
+    });
     await this.sources.watch();
   }
 
-  /** Exchanges observations and statistics with the groups of this plan from now on. */
-  apply(
-    { assignment, sites, otherGroups, parameters, peerOptions }: GroupPlan,
-    verdicts: VerdictsPlan,
-    newNames: ReadonlyMap<CacheName, CacheName>,
-  ): void {
-    const { document } = assignment;
-    this.#assignment = assignment;
-    this.verdicts.configure(verdicts, newNames);
-    this.reports.senders.apply(otherGroups);
-    if (sites !== null) this.#sites?.apply(sites);
-    this.peering.apply(
-      otherGroups,
-      document.groups.find(({ name }) => name === document.group) ?? null,
-      peerOptions,
-    );
-    this.exchange?.apply(document, peerOptions, parameters, verdicts.config.hasStatPolls);
-    this.values.apply({ ...parameters, document, site: sites?.split.own ?? null });
+  prepare(snapshot: Snapshot): ReturnType<Mode['prepare']> {
+    return {
+      snapshot: this.reports.statuses.apply(snapshot),
+      assignment: this.addresses.apply(this.sources),
+    };
   }
 
-  /** Returns what the readiness gate waits for, or null. */
+  divide({ groups }: Plan): void {
+    if (groups !== null) this.ownership.configure(groups.ownership);
+  }
+
+  apply({ caches, groups }: Plan, newNames: ReadonlyMap<CacheName, CacheName>, nowMs: number): void {
+    if (groups === null) return;
+    const { assignment, sites, otherGroups, parameters, peerOptions, verdicts } = groups;
+    const { document } = assignment;
+    this.decider.apply(caches, nowMs);
+    this.#assignment = assignment;
+    this.decider.configure(verdicts, newNames);
+    this.reports.senders.apply(otherGroups);
+    if (sites !== null) this.#sites?.apply(sites);
+    const own = document.groups.find(({ name }) => name === document.group) ?? null;
+    this.values.apply({ ...parameters, document, site: sites?.split.own ?? null });
+    this.peering.apply(otherGroups, own, peerOptions);
+    this.exchange?.apply(document, peerOptions, parameters, verdicts.config.hasStatPolls);
+  }
+
+  moveEnded(): void {
+    this.parts.notifyPeers();
+  }
+
+  redistribute(): void {
+    this.ownership.distribute();
+    this.#ownershipChanged();
+  }
+
+  trafficOf(caches: readonly CacheView[]): readonly Traffic[] {
+    this.values.watch();
+    return caches.map((cache) => trafficOf(this.values, cache));
+  }
+
+  get poller(): LinkPoller {
+    return this.peering.poller;
+  }
+
+  get pace(): Pace {
+    return this.known.pace;
+  }
+
+  get polledElsewhere(): ReadonlySet<CacheName> {
+    return this.ownership.polledElsewhere;
+  }
+
+  get assignmentReason(): string | null {
+    return this.sources.waitingReason;
+  }
+
+  get reportedDateMs(): number | undefined {
+    return this.reports.statuses.origin?.dateMs;
+  }
+
+  get olderMonitors(): readonly string[] {
+    return [...new Set([...this.parts.peering.states.older, ...this.peering.olderMembers])];
+  }
+
+  get failoverMs(): number {
+    const { groupFailoverMs, site } = this.#context.settings().monitor;
+    return Math.max(groupFailoverMs, site?.failoverMs ?? 0);
+  }
+
   waitingReason(): string | null {
     return (
       this.peering.waitingReason() ?? this.exchange?.waitingReason() ?? this.known.caches.waitingReason()
     );
   }
 
-  get hasAskedGroups(): boolean {
-    return this.peering.waitingReason() === null;
-  }
-
-  async stop(): Promise<void> {
-    for (const timer of this.#timers) clearInterval(timer);
-    this.peering.stop();
-    this.addresses.stop();
-    this.exchange?.stop();
-    await this.sources.stop();
-  }
-
-  /** Updates the liveness of a member of this monitor's group. */
-  memberPolled({ peer, outcome }: PolledPeer<MonitorName>): void {
-    if (outcome.kind === 'error') this.addresses.failed(peer);
-    const failure = outcome.kind === 'error' && outcome.isStarting ? 'starting' : 'failed';
-    this.verdicts.run({
-      kind: 'member-polled',
-      member: peer,
-      outcome: outcome.kind === 'answer' ? 'answered' : failure,
-    });
-  }
-
-  /** Records the caches that a member of this monitor's group reports. */
-  memberReported(name: MonitorName, caches: PeerAnswer['caches'], sentMs: number): void {
-    const group = this.#assignment?.document.group;
-    if (group !== undefined && !this.#parts.links.sendsReports(name))
-      this.#older.receive(group, name, caches, sentMs);
-    if (this.ownership.recordReport({ kind: 'member', name }, caches.keys())) this.#ownershipChanged();
-  }
-
   get known(): Verdicts['known'] {
-    return this.verdicts.known;
+    return this.decider.known;
   }
 
   silenceMs(group: GroupName): number {
@@ -201,7 +226,7 @@ export class DistributedMode implements GroupNews {
   }
 
   hasAsked(site: GroupName): boolean {
-    return this.hasAskedGroups && this.states.get(site)?.lastMs != null;
+    return this.peering.hasAsked && this.states.get(site)?.lastMs != null;
   }
 
   splitOf(site: GroupName): SiteSplit | null {
@@ -236,7 +261,6 @@ export class DistributedMode implements GroupNews {
     );
   }
 
-  /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
   get cutOffReason(): string | null {
     return this.known.network.cutOffReason(monotonicNow());
   }
@@ -267,7 +291,7 @@ export class DistributedMode implements GroupNews {
 
   /** The caches that this monitor reports in `?raw`. A last state or a poll that measures less must not override another's. */
   get ownCaches(): readonly CacheView[] {
-    const [{ caches }, { views }] = [this.known, this.verdicts];
+    const [{ caches }, { views }] = [this.known, this.decider];
     return views.states.polledLocally.flatMap(({ monitored: { name } }) => {
       const view = views.get(name);
       const isSure =
@@ -289,8 +313,7 @@ export class DistributedMode implements GroupNews {
     );
   }
 
-  /** Returns which group polls what, or null if no assignment is applied yet. */
-  view(nowMs: number): { view: GroupsView; groupOf: (cache: CacheView) => GroupName | null } | null {
+  view(nowMs: number): ShownGroups | null {
     if (this.#assignment === null) return null;
     const view = groupsView(this.#assignment, this.#context.self, this, nowMs);
     return {
@@ -307,110 +330,61 @@ export class DistributedMode implements GroupNews {
 
   /** Returns the group that owns a cache, or the stand-in of another site. Null if the cache is unknown. */
   groupOf(cache: CacheName): GroupName | null {
-    const cachegroup = this.#parts.states.get(cache)?.monitored.server.cachegroup;
+    const cachegroup = this.parts.states.get(cache)?.monitored.server.cachegroup;
     const [owner = null] =
       cachegroup === undefined ? [] : (this.ownership.responsibility?.ownersOf(cachegroup) ?? []);
     return owner !== null && this.reports.sites.has(owner) ? (this.pollersOf(cache)[0] ?? null) : owner;
   }
 
   pollersOf(cache: CacheName): readonly GroupName[] {
-    const cachegroup = this.#parts.states.get(cache)?.monitored.server.cachegroup;
+    const cachegroup = this.parts.states.get(cache)?.monitored.server.cachegroup;
     return cachegroup === undefined ? [] : (this.ownership.responsibility?.groupsOf(cachegroup) ?? []);
-  }
-
-  #newVerdicts(isShared: boolean): VerdictLoop {
-    const { states, stalls, combined } = this.#parts;
-    const redistribute = (): void => {
-      this.ownership.distribute();
-      this.#ownershipChanged();
-    };
-    const findActors = (): Actors => {
-      const { polling, extraPolls } = this.#parts;
-      return {
-        ...this.#context,
-        polling,
-        extraPolls,
-        redistribute,
-        groups: this.peering,
-        log: this.#log,
-      };
-    };
-    return new VerdictLoop({
-      machine: new StateMachine(this.#context.self),
-      combined,
-      onEvent: this.#context.onEvent,
-      notifyPeers: this.#context.notifyPeers,
-      isShared,
-      states,
-      stalls,
-      findActors,
-    });
-  }
-
-  #newPeering(isDeveloperMonitor: boolean): GroupPeering {
-    return new GroupPeering({
-      ...this.#context,
-      isDeveloperMonitor,
-      log: this.#log,
-      links: this.#parts.links,
-      addresses: this.addresses,
-      verdicts: this.verdicts,
-      reports: this.reports,
-      values: this.values,
-      older: this.#older,
-      onMember: (...result) => this.#parts.peering.reported(...result),
-      onNews: this.#parts.onNews,
-      onProgress: this.#options.onProgress,
-      onOlder: () => this.#parts.olderPeers.review(monotonicNow()),
-      onAnswer: (name, caches) => {
-        if (this.ownership.recordReport({ kind: 'group', name }, caches)) this.#ownershipChanged();
-      },
-    });
   }
 
   #newSources(): AssignmentSources {
     const { settings, onError } = this.#context;
-    const reporter = new MemberReporter(this, this.#parts.states, this.#sites);
+    const reporter = new MemberReporter(this, this.parts.states, this.#sites);
     return new AssignmentSources({
       ...this.#context,
-      log: this.#log,
+      log: this.log,
       onError: (message) => onError('groups', message),
       settings: () => settings().monitor,
-      cdn: this.#options.cdn,
+      cdn: () => this.parts.cdn,
       onAccepted: () => {
-        this.#options.onPlanChange();
+        this.parts.applyAgain();
         this.sources.reportNow();
       },
-      report: () => reporter.report(this.#assignment?.document.revision, this.#options.ownReport),
+      report: () => reporter.report(this.#assignment?.document.revision, () => this.parts.ownReport()),
     });
   }
 
   #statusesChanged(group: GroupName): void {
-    this.#log.info(
+    this.log.info(
       `group ${group} has a newer snapshot: its status applies to ${this.reports.statuses.size} caches until this monitor has it too`,
     );
-    this.#options.onPlanChange();
+    this.parts.applyAgain();
   }
 
   #ownershipChanged(): void {
     this.values.refresh();
-    this.#options.onOwnershipChange();
+    this.parts.updateOwnership();
   }
 
   #tick(): void {
     const nowMs = Date.now();
-    if (this.addresses.hasChanges) this.#options.onPlanChange();
+    if (this.addresses.hasChanges) this.parts.applyAgain();
     this.peering.states.expire(monotonicNow(), nowMs);
+    this.parts.peering.expire();
     this.#sites?.logChanges(nowMs);
     if (this.isCutOff) return;
     const before = this.ownership.takeovers.current;
     const { hasChanged, overdue } = this.ownership.tick();
-    if (overdue.length > 0) this.#log.warning(overdueWarning(overdue));
+    if (overdue.length > 0) this.log.warning(overdueWarning(overdue));
     if (!hasChanged) return;
     const { takeovers, responsibility } = this.ownership;
     const group = this.#assignment?.document.group;
     for (const warning of takeoverWarnings(group, before, takeovers.current, responsibility))
-      this.#log.warning(warning);
+      this.log.warning(warning);
     this.#ownershipChanged();
   }
 }

@@ -55,12 +55,13 @@ function extraPollsAt(t: TestContext, port: number, connectionTimeoutMs = LONG_M
   const network = { cutOffReason: null as string | null };
   const extraPolls = new ExtraPolls({
     userAgent: 'traffic_monitor/1.2.3',
-    cutOffReason: () => network.cutOffReason,
+    mode: Object.assign(network, { decider: { pathTo: () => new PathTime() } }),
     onFault: (error) => assert.fail(String(error)),
-    pathTo: () => new PathTime(),
-    cacheNamed: (cache) => {
-      const monitored = states.get(cache)?.monitored;
-      return monitored && isFar ? { ...monitored, isFar } : monitored;
+    states: {
+      get: (cache) => {
+        const monitored = states.get(cache)?.monitored;
+        return monitored && { monitored: isFar ? { ...monitored, isFar } : monitored };
+      },
     },
   });
   t.after(() => extraPolls.stop());

@@ -1,5 +1,4 @@
 import type { CacheName } from '../../common/ids.ts';
-import type { PathTime } from '../../common/path-time.ts';
 import { hasMoved } from '../../common/snapshot/cache-identity.ts';
 import { usesNetwork } from '../../common/snapshot/cache-probes.ts';
 import type { MonitoringConfig } from '../../common/snapshot/monitoring.ts';
@@ -10,6 +9,7 @@ import { LocalPolls, type PollResults } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { PollEvaluation } from '../health/verdict.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
+import type { Decider } from '../peers/decider.ts';
 import { responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
 import {
   type PollSettings,
@@ -37,12 +37,9 @@ export interface ExtraPoll {
 }
 
 export interface ExtraPollsOptions extends SinglePollsOptions {
-  /** Returns why this monitor is cut off from the caches, or null if it is not. */
-  readonly cutOffReason: () => string | null;
-  /** Returns a cache of the snapshot, or undefined if there is none with this name. */
-  readonly cacheNamed: (cache: CacheName) => MonitoredCache | undefined;
-  /** Returns the path to a far cache. */
-  readonly pathTo?: (cache: CacheName) => PathTime | undefined;
+  readonly states: { get(cache: CacheName): { readonly monitored: MonitoredCache } | undefined };
+  /** As in `Mode`. */
+  readonly mode?: { readonly cutOffReason: string | null; readonly decider?: Pick<Decider, 'pathTo'> };
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -154,7 +151,7 @@ export class ExtraPolls {
    * polled
    */
   poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string {
-    const entry = this.#options.cutOffReason() ?? this.#find('request', cache, family);
+    const entry = this.#options.mode?.cutOffReason ?? null ?? this.#find('request', cache, family);
     if (typeof entry === 'string') return entry;
     if (!usesNetwork(entry.probe)) return `this monitor does not poll cache "${cache}" over ${family}`;
     if (!entry.isRunning && monotonicNow() - entry.polledMs > SHARED_MS) {
@@ -194,7 +191,7 @@ export class ExtraPolls {
   /** Returns the state for polling a cache, or the reason why it cannot be polled. */
   #find(purpose: Purpose, name: CacheName, family: Family): PolledCache | string {
     const config = this.#config;
-    const monitored = this.#options.cacheNamed(name);
+    const monitored = this.#options.states.get(name)?.monitored;
     if (config === null || monitored === undefined) return `no cache is called "${name}"`;
     const key = keyOf(purpose, family, name);
     const known = this.#polled.get(key);
@@ -209,7 +206,7 @@ export class ExtraPolls {
     if (probe === undefined) return `this monitor does not poll cache "${name}" over ${family}`;
     const connection = this.#singlePolls.connect(target, probe, settings, {
       // A request names its own timeout.
-      path: purpose !== 'request' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
+      path: purpose !== 'request' && monitored.isFar ? this.#options.mode?.decider?.pathTo(name) : undefined,
       keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
       idleMs: KEPT_MS,
       retriesErrors: () => entry.retries,

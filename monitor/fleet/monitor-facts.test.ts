@@ -13,7 +13,7 @@ const link = (kind: Link['kind'], ...names: string[]) => ({
   members: names.map((name) => ({ name: monitorName(name), url: '' })),
 });
 const monitor = (self: string, links: ReturnType<typeof link>[] = [], site = '') =>
-  new MonitorFacts({ self: () => self, site: () => site, links: () => links });
+  new MonitorFacts({ self: () => self, site: () => site, links: { all: links } });
 
 /** Returns the next line of a port, however many ticks it takes. */
 function lineOf(from: MonitorFacts, facts = WELL, nowMs = 0, port: 'main' | 'site' = 'main'): string {

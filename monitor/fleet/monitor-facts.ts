@@ -36,7 +36,7 @@ export interface MonitorFactsOptions {
   readonly self: () => string;
   /** Returns the name that other sites know this one by, or an empty one. */
   readonly site: () => string;
-  readonly links: () => readonly Pick<Link, 'kind' | 'members'>[];
+  readonly links: { readonly all: readonly Pick<Link, 'kind' | 'members'>[] };
 }
 
 export class MonitorFacts {
@@ -95,8 +95,8 @@ export class MonitorFacts {
 
   /** Others listen to only one member of a group or site, so it speaks for all. */
   #others(port: 'main' | 'site'): SiteMonitor[] {
-    return this.#options.links().flatMap(({ kind, members }) => {
-      if (kind === 'site' || (kind === 'group' && port === 'main')) return [];
+    return this.#options.links.all.flatMap(({ kind, members }) => {
+      if (kind === 'peer' || kind === 'site' || (kind === 'group' && port === 'main')) return [];
       // Relayed facts must not return to their relay: each hop would make them look a little newer.
       return members.map(
         ({ name }) => [name, port === 'main' ? this.#firstHand.get(name) : this.of(name)] as const,

@@ -28,12 +28,13 @@ import type { StateMachine } from './verdicts/state-machine.ts';
 
 /** The parts of the monitor that carry out the effects. */
 export interface Actors {
-  readonly polling: Pick<PollProcessor, 'pollSoon'>;
-  readonly extraPolls: Pick<ExtraPolls, 'send'>;
-  readonly groups: Pick<GroupPeering, 'pollEarly' | 'hasAsked'>;
+  readonly parts: {
+    readonly polling: Pick<PollProcessor, 'pollSoon'>;
+    readonly extraPolls: Pick<ExtraPolls, 'send'>;
+  };
+  readonly peering: Pick<GroupPeering, 'pollEarly' | 'hasAsked'>;
   readonly log: Pick<Log, 'warning' | 'info'>;
-  readonly redistribute: () => void;
-  readonly onFault: (error: unknown) => void;
+  redistribute(): void;
 }
 
 export interface VerdictLoopOptions extends Audience {
@@ -43,8 +44,8 @@ export interface VerdictLoopOptions extends Audience {
   /** False on a developer's monitor: its few caches may all be down, so its failed polls always count. */
   readonly isShared: boolean;
   readonly stalls: Pick<EventLoopStalls, 'stretch'>;
-  /** It is called at the first effect, because most actors need this object first. */
-  readonly findActors: () => Actors;
+  readonly actors: Actors;
+  readonly onFault: (error: unknown) => void;
   /** The monotonic clock and the wall clock; for tests. */
   readonly now?: () => number;
   readonly wallNow?: () => number;
@@ -76,7 +77,6 @@ export class VerdictLoop implements Verdicts, Decider {
   /** The caches whose copies in the state machine are outdated. */
   readonly #changed = new Set<GroupView>();
   #protocol: PollingProtocol = 'both';
-  #found: Actors | undefined;
 
   constructor(options: VerdictLoopOptions) {
     this.#options = options;
@@ -128,7 +128,7 @@ export class VerdictLoop implements Verdicts, Decider {
   }
 
   get hasAsked(): boolean {
-    return this.#actors.groups.hasAsked;
+    return this.#options.actors.peering.hasAsked;
   }
 
   /** The state machine itself keeps an overload until a poll can measure it. */
@@ -193,11 +193,6 @@ export class VerdictLoop implements Verdicts, Decider {
     return this.isShared && this.known.caches.restsOnAnswer(cache);
   }
 
-  get #actors(): Actors {
-    this.#found ??= this.#options.findActors();
-    return this.#found;
-  }
-
   #retry(poll: RunningPoll): void {
     this.run({ kind: 'retrying', poll });
     this.run({ kind: 'retried', poll });
@@ -211,7 +206,7 @@ export class VerdictLoop implements Verdicts, Decider {
         this.#carryOut(effect);
       } catch (error) {
         // The state machine counts on the remaining effects.
-        this.#actors.onFault(error);
+        this.#options.onFault(error);
       }
     }
   }
@@ -238,7 +233,8 @@ export class VerdictLoop implements Verdicts, Decider {
   }
 
   #carryOut(effect: Effect): unknown {
-    const { polling, extraPolls, groups, log, redistribute } = this.#actors;
+    const { actors } = this.#options;
+    const { polling, extraPolls } = actors.parts;
     switch (effect.kind) {
       case 'publish':
         return this.#publish(effect.verdicts);
@@ -263,13 +259,13 @@ export class VerdictLoop implements Verdicts, Decider {
         });
       }
       case 'ask':
-        return groups.pollEarly(effect.groups);
+        return actors.peering.pollEarly(effect.groups);
       case 'notify':
         return this.#options.notifyPeers();
       case 'redistribute':
-        return redistribute();
+        return actors.redistribute();
       case 'log':
-        return log[effect.level](effect.text);
+        return actors.log[effect.level](effect.text);
       default:
         return effect satisfies never;
     }

@@ -5,15 +5,14 @@ import { readPeerAnswer } from './peer-answer.ts';
 import { ProtectedCdn } from './testing/protected-cdn.ts';
 
 it('the defaults wait from the first answer of an older peer until ten seconds after the last', () => {
-  let answering: string[] = [];
+  const mode = { olderMonitors: [] as string[] };
   const [changes, lines]: [string[], string[]] = [[], []];
-  const peers = new OlderPeers({
-    answering: () => answering,
-    onChange: () => changes.push(peers.names.join()),
-    log: { info: (line) => lines.push(line) },
-  });
+  const peers: OlderPeers = new OlderPeers(
+    { mode, applyAgain: () => changes.push(peers.names.join()) },
+    { info: (line) => lines.push(line) },
+  );
   const at = (nowMs: number, names: string[]): readonly string[] => {
-    answering = names;
+    mode.olderMonitors = names;
     peers.review(nowMs);
     return changes;
   };

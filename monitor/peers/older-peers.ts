@@ -3,34 +3,34 @@ import type { Log } from '../../common/log.ts';
 /** A peer that misses a poll or two has not left. */
 const GONE_MS = 10_000;
 
-export interface OlderPeersOptions {
-  /** Returns the monitors that answer now, and lack the default protections. */
-  readonly answering: () => readonly string[];
-  /** Called when the first one has come, or the last one has left. */
-  readonly onChange: () => void;
-  readonly log: Pick<Log, 'info'>;
+/** As in `MonitorParts`. */
+interface Parts {
+  readonly mode: { readonly olderMonitors: readonly string[] };
+  applyAgain(): void;
 }
 
 /** Knows the monitors that the default protections wait for. Routers ask all in turn, and would flap beside them. */
 export class OlderPeers {
   /** Those that were there when the wait began. Empty while the defaults apply. */
   names: readonly string[] = [];
-  readonly #options: OlderPeersOptions;
+  readonly #parts: Parts;
+  readonly #log: Pick<Log, 'info'>;
   #seenMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: OlderPeersOptions) {
-    this.#options = options;
+  constructor(parts: Parts, log: Pick<Log, 'info'>) {
+    this.#parts = parts;
+    this.#log = log;
   }
 
   /** Call it every second, and after an answer of such a monitor. `nowMs` is on the monotonic clock. */
   review(nowMs: number): void {
-    const { answering, onChange, log } = this.#options;
-    const names = answering();
+    const names = this.#parts.mode.olderMonitors;
     if (names.length > 0) this.#seenMs = nowMs;
     const isWaiting = nowMs - this.#seenMs < GONE_MS;
     if (isWaiting === this.names.length > 0) return;
     this.names = names;
-    if (!isWaiting) log.info('no Go monitor or older one answers any more, so the default protections apply');
-    onChange();
+    if (!isWaiting)
+      this.#log.info('no Go monitor or older one answers any more, so the default protections apply');
+    this.#parts.applyAgain();
   }
 }

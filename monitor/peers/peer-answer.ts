@@ -30,7 +30,7 @@ export interface PeerAnswer {
   readonly caches: ReadonlyMap<CacheName, PeerVerdict>;
   /** The availability of each delivery service. */
   readonly deliveryServices: ReadonlyMap<DeliveryServiceId, boolean>;
-  /** The latest poll of any cache. Set if the verdicts have no times. */
+  /** The latest poll of any cache. Set for a report, whose `caches` take work for every cache when they are read. */
   readonly lastPollMs?: number | null;
   /** Absent if there are none. */
   readonly stays?: readonly Stay[];

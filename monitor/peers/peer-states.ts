@@ -209,7 +209,6 @@ export class PeerStates<Name extends string> {
    * otherwise keep dead caches up forever (D154).
    */
   #idleReason(peer: KnownPeer<Name>, answer: PeerAnswer): string | null {
-    // The verdicts in a group's report are built when they are read, which takes work for every cache.
     if (this.#idleAfterMs === Number.POSITIVE_INFINITY) return null;
     const checksum = pollChecksumOf(answer);
     if (checksum === 0 || checksum !== peer.checksum) {
@@ -263,10 +262,10 @@ const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
 /**
  * Returns a number that changes with every poll the peer reports, or 0 if it reports none, like old monitors.
  */
-function pollChecksumOf({ caches, lastPollMs: latestMs }: PeerAnswer): number {
-  if (latestMs !== undefined) return latestMs ?? 0;
+function pollChecksumOf(answer: PeerAnswer): number {
+  if (answer.lastPollMs !== undefined) return answer.lastPollMs ?? 0;
   let checksum = 0;
-  for (const { lastPollMs } of caches.values()) {
+  for (const { lastPollMs } of answer.caches.values()) {
     // A sum of full timestamps would be too large to be exact.
     checksum += (lastPollMs ?? 0) % 2 ** 31;
   }
@@ -296,7 +295,6 @@ function differing<K, V>(
   same: (a: V, b: V) => boolean,
 ): K[] {
   const keys: K[] = [];
-  // Most reports of a member repeat its last verdicts, and must cost no work per cache.
   if (before === now) return keys;
   for (const [key, value] of now) {
     const was = before.get(key);

@@ -12,10 +12,9 @@ import { until } from '../../common/testing/waiting.ts';
 import { TrafficOpsSession } from '../../common/traffic-ops/session.ts';
 import { MonitorClient } from '../fleet/links/monitor-client.ts';
 import { GroupPeering } from '../fleet/peering/group-peering.ts';
-import { Peering } from '../fleet/peering/peering.ts';
 import { answered, connectTo, fetchOver } from '../testing/fetching.ts';
 import { verdictsOf } from '../testing/group-verdicts.ts';
-import { linksOf } from '../testing/links.ts';
+import { legacyModeOf, linksOf } from '../testing/links.ts';
 import { httpServer } from '../testing/servers.ts';
 import { at, edge1, pollingOf } from './testing/polling.ts';
 
@@ -66,10 +65,9 @@ for (const status of [502, 404, 200]) {
 
     it('is replaced for a peer', async (t) => {
       const { port } = await stuckServer(t, status);
-      const peering = new Peering({ ...monitor, seed: '', onChange: ignore, onResult: ignore });
-      t.after(() => peering.stop());
-      const targets = [{ peer: monitorName('tm-2'), url: `http://127.0.0.1:${port}/` }];
-      peering.apply({ targets, options, pollIntervalMs: 25, quorumMin: 0 });
+      const { peering, apply } = legacyModeOf(t);
+      const targets = [{ peer: monitorName('tm-2'), url: `http://127.0.0.1:${port}` }];
+      apply({ targets, options, pollIntervalMs: 25, quorumMin: 0 });
       await until('the peer is available', () => peering.states.available.length === 1);
     });
 
@@ -116,7 +114,7 @@ for (const status of [502, 404, 200]) {
         links: linksOf(t),
         onAnswer: ignore,
       });
-      t.after(() => groups.stop());
+      t.after(() => groups.poller.stop());
       const members = [{ name: monitorName('apac-0'), host: '127.0.0.1', port }];
       groups.apply([{ name: groupName('apac'), cachegroups: [], members }], null, options);
       await until('the group is available', () => groups.states.available.length === 1);

@@ -37,8 +37,8 @@ it('probes and checks share what they know of the size', async (t) => {
   const { gzip, server } = await growingCache(t);
   const parts = { caches: [cacheServer(edge1, server)], profiles: [statsOverHttp] };
   const polls = new ExtraPolls({
-    ...{ userAgent: 'tm', gzip: new GzipGuard(), cutOffReason: () => null, onFault: assert.ifError },
-    cacheNamed: (name) => statesOf(parts).get(name)?.monitored,
+    ...{ userAgent: 'tm', gzip: new GzipGuard(), onFault: assert.ifError },
+    states: statesOf(parts),
   });
   t.after(() => polls.stop());
   polls.apply({ monitoring: snapshotOf(parts).monitoring, settings: settings().monitor });

@@ -5,6 +5,7 @@ import { it, type TestContext } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { testFolder } from '../../common/testing/folders.ts';
 import { ProtectedCdn } from '../peers/testing/protected-cdn.ts';
+import { lifetimeOf } from '../testing/links.ts';
 import { HoldFile } from './hold-file.ts';
 import { ProtectionLoop } from './protection-loop.ts';
 
@@ -29,7 +30,7 @@ it('a monitor without peers continues its hold after a restart', async (t) => {
   await new ProtectionLoop(cdn.first.states.tracked, cdn.first.combined, open(), () => 0).stop();
   const { states, combined } = cdn.restart(0);
   const protectionLoop = new ProtectionLoop(states.tracked, combined, open(), () => 0);
-  await protectionLoop.start();
+  await protectionLoop.start(lifetimeOf(t));
   protectionLoop.restoreHolds();
   assert.deepEqual([cdn.run(2).down, cdn.status('a0'), warnings], [['a0'], before, []]);
   assert.equal(cdn.runUntil('a0', true), 6);

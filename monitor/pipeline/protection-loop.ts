@@ -1,3 +1,4 @@
+import type { Lifetime } from '../../common/lifetime.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
@@ -22,7 +23,6 @@ export class ProtectionLoop {
   #held: { readonly revision: number; readonly caches: readonly CacheState[] } | null = null;
   /** The holds from before the start, until this monitor has its own verdicts. */
   #stored: Holds = new Map();
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(
     states: CacheStates,
@@ -40,9 +40,9 @@ export class ProtectionLoop {
   }
 
   /** Call it before the first snapshot. */
-  async start(): Promise<void> {
+  async start(lifetime: Lifetime): Promise<void> {
     this.#stored = await this.#file.read();
-    this.#timer = setInterval(() => this.#tick(), REVIEW_MS).unref();
+    lifetime.every(REVIEW_MS, () => this.#tick());
   }
 
   /** Call it whenever the monitor starts to poll caches. */
@@ -50,8 +50,8 @@ export class ProtectionLoop {
     for (const [cache, hold] of this.#stored) this.#states.adoptHold(cache, hold);
   }
 
+  /** Saves the holds. */
   async stop(): Promise<void> {
-    clearInterval(this.#timer);
     // The first call may only wait for an earlier write.
     await this.#save();
     await this.#save();

@@ -191,8 +191,8 @@ describe('health.service.url', () => {
       const parts = { caches: [cacheServer(edge1, { ...at('127.0.0.1'), port })], profiles: [profile] };
       const states = statesOf(parts);
       const polls = new ExtraPolls({
-        ...{ userAgent: 'tm', cutOffReason: () => null, onFault: (error) => assert.fail(String(error)) },
-        cacheNamed: (name) => states.get(name)?.monitored,
+        ...{ userAgent: 'tm', onFault: (error) => assert.fail(String(error)) },
+        states,
       });
       t.after(() => polls.stop());
       polls.apply({ monitoring: snapshotOf(parts).monitoring, settings: settings().monitor });

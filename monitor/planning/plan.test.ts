@@ -58,7 +58,7 @@ describe('the plan of a snapshot', () => {
 
   it('has the other members of the group as peers in distributed mode', () => {
     const { peers, groups } = planWith(assigned());
-    assert.deepEqual(peers.targets, [{ peer: 'tm-2', url: 'http://tm-2.test:80/publish/CrStates?raw' }]);
+    assert.deepEqual(peers.targets, [{ peer: 'tm-2', url: 'http://tm-2.test:80' }]);
     assert.deepEqual(
       groups?.otherGroups.map(({ name }) => name),
       ['amer'],

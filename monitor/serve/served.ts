@@ -5,6 +5,7 @@ import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { ReachMatrix } from '../api/map-routes.ts';
 import type { RemotePollResult } from '../api/monitor-routes.ts';
 import type { Settings } from '../config/settings.ts';
+import type { ShownGroups } from '../fleet/mode.ts';
 import type { MonitorFacts } from '../fleet/monitor-facts.ts';
 import type { Report, ReportRequest } from '../fleet/reports/report-format.ts';
 import type { Sender } from '../fleet/reports/senders.ts';
@@ -18,11 +19,9 @@ import type { EventRing } from '../health/events.ts';
 import type { MonitorStarts } from '../history/causes/monitor-starts.ts';
 import type { CdnHistory } from '../history/cdn-history.ts';
 import type { RouterActivity } from '../history/router-activity.ts';
-import type { CacheView } from '../peers/cache-view.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import type { Decider } from '../peers/decider.ts';
 import type { ErrorOutliers } from '../peers/error-outliers.ts';
-import type { GroupsView } from '../peers/groups-view.ts';
 import type { MovedCaches } from '../peers/moved-caches.ts';
 import type { PeerContact, PeerStates } from '../peers/peer-states.ts';
 import type { DiskWatch } from '../pipeline/disk-watch.ts';
@@ -80,12 +79,6 @@ export interface ServedSecondOpinions {
   poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string;
 }
 
-/** The assignment, and the group of each cache. */
-export interface ServedGroupsView {
-  readonly view: GroupsView;
-  readonly groupOf: (cache: CacheView) => GroupName | null;
-}
-
 /**
  * The state that the routes read. They call its functions for each request, because a SIGHUP may change the
  * results.
@@ -102,7 +95,7 @@ export interface Served {
   readonly groups: ServedGroups | null;
   /** Fetches statistics from other monitors. Null in legacy mode, or if statistics are off. */
   readonly otherMonitors: OtherMonitors | null;
-  readonly groupsView: (nowMs: number) => ServedGroupsView;
+  readonly groupsView: (nowMs: number) => ShownGroups;
   readonly statistics: Statistics;
   readonly events: EventRing;
   readonly cdnHistory: CdnHistory;

@@ -70,7 +70,7 @@ export function verdictsOf(
   if (groups === null) throw new Error('the plan has no groups');
   const clock = { aheadMs: 0, now: (): number => monotonicNow() + clock.aheadMs };
   const machine = new RecordedMachine(self);
-  const loop = { isShared: true, stalls: { stretch: 1 }, findActors: () => NO_ACTORS, notifyPeers: ignore };
+  const loop = { isShared: true, stalls: { stretch: 1 }, ...NO_ACTORS, notifyPeers: ignore };
   const states = new TestStates({ ...loop, machine, now: clock.now });
   const [verdicts, { combined, moved }] = [states.decider as OpenVerdicts, states];
   states.apply(caches.health, 0);

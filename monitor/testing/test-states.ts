@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type CacheName, cacheName, monitorName } from '../../common/ids.ts';
 import type { HealthProtocol } from '../config/settings.ts';
-import { type Actors, VerdictLoop, type VerdictLoopOptions } from '../fleet/verdict-loop.ts';
+import { VerdictLoop, type VerdictLoopOptions } from '../fleet/verdict-loop.ts';
 import type { Effect, Input, ReceivedVerdict } from '../fleet/verdicts/messages.ts';
 import { StateMachine } from '../fleet/verdicts/state-machine.ts';
 import { CacheStates, type HealthConfig } from '../health/cache-states.ts';
@@ -18,12 +18,13 @@ import { PEERS, PeerStates } from '../peers/peer-states.ts';
 
 const ignore = (): void => {};
 
-export const NO_ACTORS: Actors = {
-  polling: { pollSoon: ignore },
-  extraPolls: { send: ignore },
-  groups: { pollEarly: ignore, hasAsked: true },
-  log: { warning: ignore, info: ignore },
-  redistribute: ignore,
+export const NO_ACTORS: Pick<VerdictLoopOptions, 'actors' | 'onFault'> = {
+  actors: {
+    parts: { polling: { pollSoon: ignore }, extraPolls: { send: ignore } },
+    peering: { pollEarly: ignore, hasAsked: true },
+    log: { warning: ignore, info: ignore },
+    redistribute: ignore,
+  },
   onFault: assert.ifError,
 };
 
@@ -78,7 +79,7 @@ export class TestStates {
       ...options,
       onEvent,
     });
-    const scripted = { machine, isShared: true, stalls: { stretch: 1 }, findActors: () => NO_ACTORS };
+    const scripted = { machine, isShared: true, stalls: { stretch: 1 }, ...NO_ACTORS };
     machine.echoes = kind === 'groups';
     machine.ownVerdict = (cache) => states.get(cache)?.own ?? null;
     machine.known.caches.lacksOwnResult = (cache) =>

@@ -57,7 +57,7 @@ describe('a healthy cachegroup of another group', () => {
     const updatesFor = async (size: number): Promise<number> => {
       const { cdn, first } = await calmCdn(size, {}, 1);
       const { mock } = t.mock.method(
-        (first.monitoring.distributed ?? assert.fail()).verdicts.views,
+        (first.monitoring.distributed ?? assert.fail()).decider.views,
         'noteReceived',
       );
       await cdn.run(30_000);
@@ -103,13 +103,13 @@ describe('the members of a group', () => {
     assert.ok((await requestsOf(cdn, '/publish/CrStates')) >= 20);
   });
 
-  it('poll each other while their snapshots have different cachegroups', async () => {
+  it('need no other request while their snapshots have different cachegroups', async () => {
     const { cdn, first } = await calmCdn(2, { snapshotIntervalMs: 3000 });
     const moves = new Map([['b1-0', 'b2']]);
     cdn.snapshots.set('a-1', { ...FIRST_SNAPSHOT, date: FIRST_SNAPSHOT.date + 1, moves });
-    const requests = await requestsOf(cdn, '/publish/CrStates');
-    assert.ok(requests >= 15, `${requests} requests`);
-    assert.equal(first.monitoring.peering.states.available.length, 1);
+    assert.equal(await requestsOf(cdn, '/publish/CrStates'), 0);
+    const { peers } = await documentOf(cdn, first, '/publish/PeerStates');
+    assert.deepEqual(Object.keys(peers['a-1']).sort(), ['a1-0', 'a1-1']);
   });
 
   it('notice the death and the return of a member', async () => {

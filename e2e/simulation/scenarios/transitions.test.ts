@@ -63,10 +63,7 @@ it('an owner in legacy mode that answers 503 while it starts is not taken for si
   cdn.reachesTrafficOps = ({ group }) => group !== 'a';
   await cdn.start().run(9000);
   for (const monitor of cdn.alive.filter(({ group }) => group !== 'a'))
-    assert.ok(
-      !monitor.read(({ verdicts }) => verdicts.known.roster.isGroupSilent(groupName('a'))),
-      monitor.name,
-    );
+    assert.ok(!monitor.read(({ known }) => known.roster.isGroupSilent(groupName('a'))), monitor.name);
 });
 
 it('a monitor that has lost its own caches and all others keeps answering, if it reaches slow, distant ones', async () => {

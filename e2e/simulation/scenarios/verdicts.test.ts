@@ -34,8 +34,14 @@ const WHOLE_REPORT = {
 const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
   new SimulatedCdn({ groups: GROUPS, ...options });
 
-const textOf = ({ monitoring: { decider } }: SimulatedMonitor, cache: string): string =>
-  statusText(decider.views.get(cacheName(cache))?.verdict);
+const textOf = (
+  {
+    monitoring: {
+      mode: { decider },
+    },
+  }: SimulatedMonitor,
+  cache: string,
+): string => statusText(decider.views.get(cacheName(cache))?.verdict);
 
 /** Runs the CDN, and returns the monitors of other groups that poll `a1`. Probes do not count. */
 async function watchDeputies(cdn: SimulatedCdn, ms: number): Promise<readonly string[]> {

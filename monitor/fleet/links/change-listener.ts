@@ -32,14 +32,18 @@ export const MAX_LINE_LENGTH = 65_536;
 
 /** Returns a `Listen` that connects to the `/api/verdict-news` route of each monitor. */
 export const changeListeners =
-  (userAgent: string, clientFor: (url: string) => Pick<HttpClient, 'get'>, onNews?: OnNews): Listen =>
+  (
+    userAgent: string,
+    clients: { listenerFor(url: string): Pick<HttpClient, 'get'> },
+    onNews?: OnNews,
+  ): Listen =>
   (url, onChange) =>
     new ChangeListener({
       url: new URL(NEWS_ROUTE, url).href,
       userAgent,
       onChange,
       onNews,
-      client: clientFor(url),
+      client: clients.listenerFor(url),
     });
 
 export interface ChangeListenerOptions {
@@ -109,7 +113,7 @@ export class ChangeListener {
 }
 
 const SPACING_FRACTION = 0.25;
-export const MAX_SPACING_MS = 1000;
+const MAX_SPACING_MS = 1000;
 
 /** Minimum time between the early polls of two members, if many announce a change at the same time. */
 const MIN_GAP_MS = 20;

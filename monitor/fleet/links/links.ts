@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AssignedGroup } from '../../../common/assignment/document.ts';
-import type { GroupName, MonitorName } from '../../../common/ids.ts';
+import { type GroupName, groupName, type MonitorName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
@@ -8,7 +8,7 @@ import type { SitePem } from './certificate.ts';
 import { type FailuresOf, MemberRotation } from './member-rotation.ts';
 import { MissingRoutes } from './missing-routes.ts';
 import { MonitorClient } from './monitor-client.ts';
-import { monitorUrl } from './peer-targets.ts';
+import { monitorUrl, type PeerTarget } from './peer-targets.ts';
 
 export interface Member {
   readonly name: MonitorName;
@@ -16,21 +16,24 @@ export interface Member {
   readonly url: string;
 }
 
-/** The way to another group or site, or to one other member of this monitor's group. */
+/** The way to another group or site, to one other member of this monitor's group, or to a peer in legacy mode. */
 export class Link {
   /** Unique among the links. */
   readonly name: string;
+  /** For a peer, it is the peer's name. */
   readonly group: GroupName;
-  readonly kind: 'member' | 'group' | 'site';
+  readonly kind: 'peer' | 'member' | 'group' | 'site';
   readonly members: readonly Member[];
   /** The polls for verdicts turn it. */
   readonly rotation: MemberRotation;
+  /** The groups whose news the last request for a report has asked it to pass on. */
+  relay: readonly GroupName[] = [];
 
   constructor(
     group: GroupName,
     kind: Link['kind'],
     members: readonly Member[],
-    { self, failuresOf }: LinksOptions,
+    { self, failuresOf = () => 0 }: LinksOptions,
   ) {
     this.name = kind === 'member' ? `member ${members[0]?.name}` : group;
     this.group = group;
@@ -58,9 +61,10 @@ export class Link {
 export interface LinksOptions {
   readonly self: MonitorName;
   readonly userAgent: string;
-  /** Returns this site's current certificate; absent without the key `site`. */
-  readonly sitePem?: (() => SitePem) | undefined;
-  readonly failuresOf: FailuresOf;
+  /** This site's certificate; null without the key `site`. */
+  readonly siteFiles?: { readonly current: { readonly pem: SitePem } } | null;
+  /** Absent in legacy mode, where each link has one member. */
+  readonly failuresOf?: FailuresOf;
   /** Gets the time until each response of another group. */
   readonly onTimed?: (group: GroupName, durationMs: number) => void;
   /** A monotonic clock; for tests. */
@@ -75,7 +79,8 @@ export class Links {
   #all: readonly Link[] = [];
 
   constructor(options: LinksOptions) {
-    const { userAgent, sitePem, onTimed, now = monotonicNow } = options;
+    const { userAgent, siteFiles, onTimed, now = monotonicNow } = options;
+    const sitePem = siteFiles ? () => siteFiles.current.pem : undefined;
     this.#options = options;
     this.missing = new MissingRoutes(now);
     this.client = new MonitorClient(userAgent, sitePem, this.missing, (url, durationMs) => {
@@ -95,6 +100,21 @@ export class Links {
       if (group === own) return reachable.map((member) => new Link(group, 'member', [member], options));
       return reachable.length === 0 ? [] : new Link(group, isSite ? 'site' : 'group', reachable, options);
     });
+    this.#replace(links);
+  }
+
+  /** The same for the peers of legacy mode. */
+  applyPeers(peers: readonly PeerTarget[]): void {
+    this.#replace(
+      peers.map(({ peer, url }) => new Link(groupName(peer), 'peer', [{ name: peer, url }], this.#options)),
+    );
+  }
+
+  stop(): Promise<void> {
+    return this.client.close();
+  }
+
+  #replace(links: readonly Link[]): void {
     const known = new Map(this.#all.map((link) => [link.name, link]));
     this.#all = links.map((link) => {
       const old = known.get(link.name);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, monitorName, profileName } from '../../../common/ids.ts';
 import type { MonitorServer } from '../../../common/snapshot/monitoring.ts';
-import { crStatesUrl, planPeers } from './peer-targets.ts';
+import { monitorUrl, planPeers } from './peer-targets.ts';
 
 const monitor = (name: string, changes: Partial<MonitorServer> = {}): MonitorServer => ({
   name: monitorName(name),
@@ -24,7 +24,7 @@ const namesOf = (...monitors: MonitorServer[]): string[] => plan(...monitors).pe
 describe('the peers of a monitor', () => {
   it('are all others with its own status, and are polled for their own verdicts', () => {
     assert.deepEqual(plan(monitor('tm-a'), monitor('tm-b'), monitor('tm-c', { status: 'OFFLINE' })), {
-      peers: [{ peer: 'tm-b', url: 'http://tm-b.cdn.test:8080/publish/CrStates?raw' }],
+      peers: [{ peer: 'tm-b', url: 'http://tm-b.cdn.test:8080' }],
       warnings: [],
     });
     const offline = { status: 'OFFLINE' };
@@ -57,9 +57,5 @@ describe('the peers of a monitor', () => {
 });
 
 it('an IPv6 address is bracketed', () => {
-  assert.equal(crStatesUrl('2001:db8::1', 80, 'local'), 'http://[2001:db8::1]:80/publish/CrStates?local');
-});
-
-it('the view of the whole CDN needs no query', () => {
-  assert.equal(crStatesUrl('tm-1.cdn.test', 80, 'all'), 'http://tm-1.cdn.test:80/publish/CrStates');
+  assert.equal(monitorUrl('2001:db8::1', 80), 'http://[2001:db8::1]:80');
 });

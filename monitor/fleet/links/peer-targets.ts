@@ -1,7 +1,7 @@
 import type { MonitorName } from '../../../common/ids.ts';
 import type { MonitoringConfig, MonitorServer } from '../../../common/snapshot/monitoring.ts';
 
-/** Another monitor, and the URL at which it is polled. */
+/** Another monitor, and its base URL. */
 export interface PeerTarget {
   readonly peer: MonitorName;
   readonly url: string;
@@ -27,7 +27,7 @@ export function planPeers({ monitors }: Pick<MonitoringConfig, 'monitors'>, own:
   const peers: PeerTarget[] = [];
   const warnings: string[] = [];
   for (const monitor of others) {
-    const url = crStatesUrl(monitor.fqdn, monitor.port, 'raw');
+    const url = monitorUrl(monitor.fqdn, monitor.port);
     if (url === null) warnings.push(noAddress(monitor));
     else peers.push({ peer: monitor.name, url });
   }
@@ -35,17 +35,10 @@ export function planPeers({ monitors }: Pick<MonitoringConfig, 'monitors'>, own:
 }
 
 /**
- * Returns a monitor's CrStates URL, or null if the address is invalid. As in the Go monitor, it is always
- * plain HTTP.
+ * Returns a monitor's base URL, or null if the address is invalid. As in the Go monitor, it is always plain HTTP.
+ *
  * @param host a name or an address, IPv6 without brackets
- * @param view `all` is the whole CDN, combined from that monitor and its peers
  */
-export function crStatesUrl(host: string, port: number, view: 'raw' | 'local' | 'all'): string | null {
-  const base = monitorUrl(host, port);
-  return base === null ? null : `${base}/publish/CrStates${view === 'all' ? '' : `?${view}`}`;
-}
-
-/** Returns a monitor's base URL, or null if the address is invalid. */
 export function monitorUrl(host: string, port: number): string | null {
   const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
   return host !== '' && port > 0 && URL.canParse(url) ? url : null;

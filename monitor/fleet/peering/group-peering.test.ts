@@ -54,7 +54,7 @@ it('a member whose answers cannot be read does not make its group unreachable', 
     },
     onFault: (error) => assert.fail(String(error)),
   });
-  t.after(() => asking.stop());
+  t.after(() => asking.poller.stop());
   asking.apply(groups, null, options);
   await until('the group has answered often', () => answers >= 10);
   assert.deepEqual(
@@ -108,10 +108,10 @@ function peeringOf(
     ...emea,
     userAgent: 'traffic_monitor/1.2.3',
     onEvent: () => {},
-    onAnswer: (group, caches) => answers.push([group, ...caches]),
+    onAnswer: ({ name }, caches) => answers.push([name, ...caches]),
     onFault,
   });
-  t.after(() => peering.stop());
+  t.after(() => peering.poller.stop());
   return { peering, answers, links, reports: emea.reports, verdict: () => emea.states.get(edge1)?.verdict };
 }
 
@@ -130,7 +130,7 @@ describe('the report of another group', () => {
       onAnswer: () => met.reject(new Error('the answer has counted')),
       onFault: met.reject,
     });
-    t.after(() => peering.stop());
+    t.after(() => peering.poller.stop());
     peering.apply(groups, null, options);
     assert.deepEqual(await met.promise, ['apac-7', `http://127.0.0.1:${group.members[0]?.port}`]);
   });
@@ -306,7 +306,7 @@ describe("a developer's monitor", () => {
       onAnswer: () => {},
       onFault: (error) => assert.fail(String(error)),
     });
-    t.after(() => asking.stop());
+    t.after(() => asking.poller.stop());
     asking.apply(groups, null, options);
     await until('it was asked often', () => asked > 5);
     assert.deepEqual(lines, [

@@ -4,12 +4,9 @@ import { type Log, LogThrottle } from '../../../common/log.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { isSiteUrl, siteOfGroup } from '../../../common/sites/site-names.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
+import { OBSERVATIONS_ROUTE, RAW_VERDICTS } from '../../api/paths.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
-import { described } from '../../health/findings.ts';
-import { statusText } from '../../health/status-text.ts';
 import { reasonOf } from '../../parse/unreadable.ts';
-import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from '../../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
   lossIn,
@@ -20,22 +17,24 @@ import {
 } from '../../peers/peer-states.ts';
 import { fetchFailure } from '../../poll/fetch-failure.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
-import { changeListeners, type OnNews } from '../links/change-listener.ts';
+import type { MonitorParts } from '../context.ts';
+import { changeListeners, type Listen } from '../links/change-listener.ts';
 import type { Link, Links, Member } from '../links/links.ts';
 import type { MemberAddresses } from '../links/member-addresses.ts';
+import type { Reporter } from '../ownership/cache-ownership.ts';
 import { KnownRuns } from '../reports/known-runs.ts';
-import { MemberVerdicts } from '../reports/member-verdicts.ts';
 import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
-import type { GroupFinding } from '../reports/report-reader.ts';
 import type { ValuesExchange } from '../values/values-exchange.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
-import type { PlainObservation } from '../verdicts/observation.ts';
+import type { Pace } from '../verdicts/pace.ts';
 import { NEVER, PROBE_INTERVAL_MS } from '../verdicts/timing.ts';
-import { GroupPoller, type GroupResult } from './group-poller.ts';
+import { LinkPoller, type LinkResult, type VerdictTopic } from './link-poller.ts';
+import type { Members } from './members.ts';
 import { parsePeerPoll } from './parse-peer-poll.ts';
-import type { PeerPollOptions } from './peer-poller.ts';
+import type { PeerPollOptions } from './peer-connection.ts';
 import { Relays } from './relays.ts';
+import { answerIn, knownIn } from './report-answer.ts';
 import { fetchReport, type ReportFailure, type ReportOutcome } from './report-client.ts';
 
 export interface GroupPeeringOptions {
@@ -52,15 +51,10 @@ export interface GroupPeeringOptions {
   /** The log for warnings while no running monitor answers a developer's monitor. */
   readonly log?: Log;
   readonly onEvent: (event: AvailabilityEvent) => void;
-  /** Called with the caches whose state a group knows from its own polls. */
-  readonly onAnswer: (group: GroupName, caches: Iterable<CacheName>, timeMs: number) => void;
-  /** Called after each request to a member of the own group, with its verdicts if the report has them. */
-  readonly onMember?: (member: MonitorName, answer: PeerAnswer | null, sentMs: number) => void;
-  readonly onNews?: OnNews | undefined;
-  /** Called after each answer of one of the `olderMembers`. */
-  readonly onOlder?: () => void;
-  /** Called when `waitingReason` has changed. */
-  readonly onProgress?: () => void;
+  readonly members?: Members;
+  readonly parts?: Pick<MonitorParts, 'gate' | 'olderPeers' | 'onNews'>;
+  /** Called with the caches whose state a group or a member knows from its own polls. */
+  readonly onAnswer: (reporter: Reporter, caches: Iterable<CacheName>) => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -73,18 +67,20 @@ interface MemberRecord {
   report?: { cursor: number; cursorOf: string | undefined; relay: readonly GroupName[] } | undefined;
 }
 
-/** Polls members of the other groups, and keeps what each group reports. */
-export class GroupPeering {
+/** The `VerdictTopic` with groups: it asks for reports, and keeps what each other group says. */
+export class GroupPeering implements VerdictTopic {
+  readonly poller: LinkPoller;
+  readonly seed: string;
+  readonly listen: Listen | undefined;
+  readonly fetchReport: VerdictTopic['fetchReport'];
   readonly states: PeerStates<GroupName>;
   readonly #options: GroupPeeringOptions;
-  readonly #poller: GroupPoller;
   /** Allows one warning per reason until a monitor answers. */
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
   readonly #members = new Map<MonitorName, MemberRecord>();
   #olderMembers = new Set<MonitorName>();
   /** What each other group has last reported. A member that was down is asked again only after a long pause. */
   readonly #reportedOlder = new Map<string, readonly string[]>();
-  readonly #memberVerdicts = new MemberVerdicts();
   readonly #knownRuns = new KnownRuns();
   readonly #relays = new Relays();
   /** The last request for all paths that each group, or each member of this one, has answered. */
@@ -97,31 +93,20 @@ export class GroupPeering {
   constructor(options: GroupPeeringOptions) {
     this.#options = options;
     this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
-    this.#poller = new GroupPoller({
-      userAgent: options.userAgent,
-      links: options.links,
-      verdictsPath: (member) => options.older.verdictsPath(member),
-      seed: `${options.self} groups`,
-      pace: () => options.verdicts.known.pace,
-      ...(options.isDeveloperMonitor === true
-        ? {}
-        : {
-            listen: changeListeners(
-              options.userAgent,
-              (url) => options.links.client.listenerFor(url),
-              options.onNews,
-            ),
-            fetchReport: (...request) => this.#exchange(...request).catch((error) => this.#fault(error)),
-          }),
-      onResult: (result) => {
-        try {
-          this.#record(result);
-        } catch (error) {
-          // One group's answer must not stop the polls of the others.
-          options.onFault(error);
-        }
-      },
-    });
+    this.seed = `${options.self} groups`;
+    if (options.isDeveloperMonitor !== true) {
+      this.listen = changeListeners(options.userAgent, options.links.client, options.parts?.onNews);
+      this.fetchReport = (...request) => this.#fetchReport(...request).catch((error) => this.#fault(error));
+    }
+    this.poller = new LinkPoller(options, this);
+  }
+
+  get pace(): Pace {
+    return this.#options.verdicts.known.pace;
+  }
+
+  verdictsPath({ kind }: Link, member: MonitorName): string {
+    return kind === 'member' ? RAW_VERDICTS : this.#options.older.verdictsPath(member);
   }
 
   /** Links to these groups and to the other members of this monitor's group, and polls them from now on. */
@@ -144,10 +129,9 @@ export class GroupPeering {
       keepOnly<string, unknown>(map, names);
     this.#olderMembers = this.#olderMembers.intersection(names);
     this.#relays.keepOnly(names);
-    this.#memberVerdicts.keepOnly(names);
     this.#knownRuns.keepOnly(names);
     this.#options.links.apply(own === null ? groups : [...groups, own], own?.name);
-    this.#poller.apply(options);
+    this.poller.apply(options);
     const linked = this.#options.links.all.flatMap(({ group, kind }) => (kind === 'member' ? [] : group));
     this.#unpolled = new Set(linked.filter((group) => isFirst || this.#unpolled.has(group)));
     if (isFirst) this.pollEarly();
@@ -157,12 +141,7 @@ export class GroupPeering {
   pollEarly(groups?: ReadonlySet<GroupName>): void {
     if (this.#options.isDeveloperMonitor === true) return;
     const needsRelay = groups !== undefined && this.#unreached().some((one) => groups.has(one));
-    this.#poller.pollEarly(needsRelay ? undefined : groups);
-  }
-
-  /** By how much the pause between early polls exceeds the usual one. */
-  get newsDelayMs(): number {
-    return this.#poller.newsDelayMs;
+    this.poller.pollEarly(needsRelay ? undefined : groups);
   }
 
   get hasAsked(): boolean {
@@ -209,25 +188,27 @@ export class GroupPeering {
     return kind === 'report';
   }
 
-  stop(): void {
-    this.#poller.stop();
-  }
-
-  /** Fetches a report, and passes on the verdicts that a member of the own group has sent with it. */
-  async #exchange(link: Link, member: Member, isEarly: boolean): Promise<ReportOutcome> {
-    const { verdicts, addresses, onMember } = this.#options;
-    const [{ layout }, sentMs] = [verdicts.known.caches, monotonicNow()];
-    const outcome = await this.#fetchReport(link, member, isEarly);
-    if (outcome.kind === 'failure' && outcome.isOtherMonitor)
-      addresses?.metOtherMonitor(member.name, member.url);
-    if (link.kind !== 'member') return outcome;
-    const isUsable = outcome.kind === 'report' && layout.hash === verdicts.known.caches.layout.hash;
-    onMember?.(
-      member.name,
-      isUsable ? this.#memberVerdicts.read(member.name, outcome.report, layout) : null,
-      sentMs,
-    );
-    return outcome;
+  receive(result: LinkResult): boolean {
+    const { verdicts, addresses } = this.#options;
+    const { link, member, outcome } = result;
+    if ('isOtherMonitor' in outcome && outcome.isOtherMonitor)
+      addresses?.metOtherMonitor(member, link.members.find(({ name }) => name === member)?.url ?? '');
+    const unreached = this.#unreached().length;
+    const { polled, known } = this.#read(result);
+    const isUsable = polled.outcome.kind === 'answer';
+    // No other group could pass on the verdicts of a member that has no reports.
+    const isOlderMember =
+      link.kind === 'member' && outcome.kind !== 'report' && !('isUnknownRoute' in outcome);
+    verdicts.run({ kind: 'request-ended', member, isUsable: isUsable || isOlderMember });
+    if (!isUsable) addresses?.failed(member);
+    if (!isOlderMember) this.#record(result, polled);
+    // The other groups may know what this one has seen.
+    if (this.#unreached().length > unreached) this.pollEarly();
+    if (link.kind === 'member') return this.#memberPolled(result, { ...polled, peer: member }, known);
+    if (isUsable && this.#throttle.reset(link.group))
+      this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
+    if (isUsable) this.#options.onAnswer({ kind: 'group', name: link.group }, known);
+    return isUsable;
   }
 
   /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
@@ -246,6 +227,7 @@ export class GroupPeering {
     const test = record.report || site !== undefined ? null : await fetch({ isWhole: false });
     if (test?.kind === 'failure') return test;
     const relay = this.#relays.choose(group, this.#unreached());
+    link.relay = relay;
     const last = record.report;
     const hasNewRelay = relay.some((other) => !last?.relay.includes(other));
     const isWhole = !isEarly || last === undefined || hasNewRelay;
@@ -261,7 +243,6 @@ export class GroupPeering {
       cursor: last?.cursor ?? 0,
       relay,
       ...(isWhole && { wantsPaths, knownRuns: [...runs.keys()] }),
-      ...(group === this.#own?.name && { ownRevision: this.#memberVerdicts.revisionOf(name) }),
     };
     const outcome = await fetch(reports.request(group, wanted, last?.cursorOf));
     if (outcome.kind === 'report') {
@@ -291,27 +272,33 @@ export class GroupPeering {
     return this.#options.verdicts.known.roster.unreached(monotonicNow());
   }
 
-  #record(result: GroupResult): void {
-    const { verdicts } = this.#options;
-    const { group, member, endMs, outcome } = result;
-    if (outcome === null) {
-      verdicts.run({ kind: 'request-ended', member, isUsable: true });
-      return;
-    }
-    const unreached = this.#unreached().length;
-    const { polled, known } = this.#read(result, outcome);
+  #memberPolled(
+    { member: name, outcome, durationMs, isRetried }: LinkResult,
+    polled: PolledPeer<MonitorName>,
+    inReport: Iterable<CacheName>,
+  ): boolean {
+    const { members, onAnswer } = this.#options;
+    if (members === undefined || isRetried) return true;
+    const known =
+      outcome.kind === 'report'
+        ? members.reported(polled, outcome, inReport)
+        : members.polled(polled, polled.monotonicMs - durationMs);
+    if (known !== null) onAnswer({ kind: 'member', name }, known);
+    return known !== null;
+  }
+
+  /** Keeps the result for the routes, and for the readiness gate. */
+  #record({ link: { group }, member, url, endMs, outcome }: LinkResult, polled: PolledPeer<GroupName>): void {
+    const { verdicts, parts } = this.#options;
     const error = polled.outcome.kind === 'error' ? polled.outcome.reason : null;
-    verdicts.run({ kind: 'request-ended', member, isUsable: error === null });
-    if (error !== null) this.#options.addresses?.failed(member);
     // The balancer of a dead site responds with 503 too.
-    if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(result.url))
+    if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(url))
       verdicts.run({ kind: 'starting', group });
     const record = this.#members.getOrInsertComputed(member, (): MemberRecord => ({}));
     const hasChanged = (record.contact?.error === null) !== (error === null);
     const since = sinceAfter(record.contact?.since ?? null, hasChanged, endMs);
     record.contact = { error, since, loss: lossIn(polled.outcome) };
     record.failure = 'isUnknownRoute' in outcome ? outcome : null;
-    if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
     // One failed member does not make its group unreachable while there is another member to try.
     const hasOther = !verdicts.known.roster.isFailing(group);
     const isPartial = outcome.kind === 'report' && !outcome.isWhole;
@@ -322,52 +309,40 @@ export class GroupPeering {
       this.states.store(polled);
       if (error !== null)
         this.#logSilence(group, member, outcome.kind === 'failure' ? outcome.failure.text : error, endMs);
-      if (this.#unpolled.delete(group)) this.#options.onProgress?.();
+      if (this.#unpolled.delete(group)) parts?.gate.update();
     }
-    // The other groups may know what this one has seen.
-    if (this.#unreached().length > unreached) this.pollEarly();
-    if (error !== null || group === this.#own?.name) return;
-    if (this.#throttle.reset(group))
-      this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
-    this.#options.onAnswer(group, known, endMs);
   }
 
-  #noteDefaults(member: MonitorName, { outcome }: PolledPeer<GroupName>): void {
+  #noteDefaults(member: MonitorName, { outcome, monotonicMs }: PolledPeer<GroupName>): void {
     if (outcome.kind === 'answer' && outcome.answer.isOlder) {
       this.#olderMembers.add(member);
-      this.#options.onOlder?.();
+      this.#options.parts?.olderPeers.review(monotonicMs);
     } else this.#olderMembers.delete(member);
   }
 
   /** Passes a response on to the verdicts. Returns it as a peer's answer, with the caches whose state it knows. */
-  #read(
-    { group, member, url, endMs, durationMs }: GroupResult,
-    outcome: NonNullable<GroupResult['outcome']>,
-  ): {
+  #read({ link: { group, kind }, member, url, endMs, durationMs, outcome }: LinkResult): {
     polled: PolledPeer<GroupName>;
     known: Iterable<CacheName>;
   } {
     const { reports, older } = this.#options;
     const times = { endMs, monotonicMs: monotonicNow() };
-    if (outcome.kind !== 'report') {
-      const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
-      const polled = parsePeerPoll(group, shownUrl, { ...times, outcome });
-      if (polled.outcome.kind === 'error') return { polled, known: [] };
-      const sentMs = times.monotonicMs - durationMs;
-      return { polled, known: older.receiveGroup(group, member, polled.outcome.answer, sentMs) };
+    if (outcome.kind === 'report') {
+      const findings = reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
+      const answer = answerIn(outcome, findings, kind === 'member');
+      return {
+        polled: { peer: group, ...times, outcome: { kind: 'answer', answer } },
+        known: knownIn(findings),
+      };
     }
-    const findings = reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
-    const answer = {
-      deliveryServices: NO_ANSWER.deliveryServices,
-      isOlder: outcome.report.hasDefaults !== true,
-      get caches() {
-        return new Map(Array.from(findings(), ([cache, { best }]) => [cache, peerVerdictOf(best)]));
-      },
+    const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
+    const polled = {
+      ...parsePeerPoll(kind === 'member' ? member : group, shownUrl, { ...times, outcome }),
+      peer: group,
     };
-    return {
-      polled: { peer: group, ...times, outcome: { kind: 'answer', answer } },
-      known: knownIn(findings),
-    };
+    if (polled.outcome.kind === 'error' || kind === 'member') return { polled, known: [] };
+    const sentMs = times.monotonicMs - durationMs;
+    return { polled, known: older.receiveGroup(group, member, polled.outcome.answer, sentMs) };
   }
 
   #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {
@@ -377,15 +352,4 @@ export class GroupPeering {
       `monitor ${member} does not report the caches that are not in developer_caches: ${reason}; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network`,
     );
   }
-}
-
-/** It does no work until it is read, which happens only during a handover. */
-function* knownIn(findings: () => ReadonlyMap<CacheName, GroupFinding>): Iterable<CacheName> {
-  for (const [cache, { isKnown }] of findings()) if (isKnown) yield cache;
-}
-
-/** Returns a poll as `/publish/DistributedPeerStates` shows it. */
-function peerVerdictOf({ result, verdict, lastPollMs }: PlainObservation): PeerVerdict {
-  const cause = result === 'failed' ? described(`REPORTED - ${statusText(verdict)}`) : verdict.cause;
-  return { ...verdict, cause, lastPollMs };
 }

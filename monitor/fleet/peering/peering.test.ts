@@ -1,34 +1,15 @@
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
-import { cacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
+import { describe, it } from 'node:test';
+import { cacheName, monitorName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
-import type { AvailabilityEvent } from '../../health/events.ts';
-import type { PeerChange, PolledPeer } from '../../peers/peer-states.ts';
+import { legacyModeOf } from '../../testing/links.ts';
 import { httpServer } from '../../testing/servers.ts';
-import { Peering, type PeeringConfig } from './peering.ts';
-
-/** A monitor's peers, polled for real; they stop with the test. */
-function peeringOf(t: TestContext) {
-  const events: AvailabilityEvent[] = [];
-  const changes: PeerChange[] = [];
-  const faults: unknown[] = [];
-  const results: PolledPeer<MonitorName>[] = [];
-  const peering = new Peering({
-    userAgent: 'traffic_monitor/1.2.3',
-    seed: 'tm-a peer',
-    onEvent: (event) => events.push(event),
-    onChange: (change) => changes.push(change),
-    onResult: (result) => results.push(result),
-    onFault: (error) => faults.push(error),
-  });
-  t.after(() => peering.stop());
-  return { peering, events, changes, faults, results };
-}
+import type { PeeringConfig } from './peering.ts';
 
 const configOf = (ports: Readonly<Record<string, number>>, quorumMin = 0): PeeringConfig => ({
   targets: Object.entries(ports).map(([name, port]) => ({
     peer: monitorName(name),
-    url: `http://127.0.0.1:${port}/publish/CrStates?raw`,
+    url: `http://127.0.0.1:${port}`,
   })),
   options: {
     intervalMs: 25,
@@ -47,9 +28,9 @@ describe('the peers of a monitor', () => {
   it('are waited for until each has been asked once, whatever it answered', async (t) => {
     const good = await httpServer(t, (_request, response) => response.end(edgeUp));
     const bad = await httpServer(t, (_request, response) => response.end('no JSON'));
-    const { peering, faults } = peeringOf(t);
+    const { peering, apply } = legacyModeOf(t);
     assert.equal(peering.waitingReason(), null, 'nobody to wait for');
-    peering.apply(configOf({ 'tm-b': good.port, 'tm-c': bad.port }));
+    apply(configOf({ 'tm-b': good.port, 'tm-c': bad.port }));
     assert.equal(peering.waitingReason(), 'some peers not asked yet: tm-b, tm-c');
     await until('all are asked', () => peering.waitingReason() === null);
     assert.deepEqual(
@@ -60,7 +41,6 @@ describe('the peers of a monitor', () => {
       peering.states.get(monitorName('tm-c'))?.error ?? '',
       /its answer cannot be read: invalid JSON/,
     );
-    assert.deepEqual(faults, []);
   });
 
   it('make no quorum with answers that are too old', async (t) => {
@@ -71,13 +51,13 @@ describe('the peers of a monitor', () => {
     );
     const [b, c] = await Promise.all(servers);
     assert.ok(b !== undefined && c !== undefined);
-    const { peering, changes } = peeringOf(t);
-    peering.apply(configOf({ 'tm-b': b.port, 'tm-c': c.port }, 2));
+    const { peering, apply, mode } = legacyModeOf(t);
+    apply(configOf({ 'tm-b': b.port, 'tm-c': c.port }, 2));
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(0\/2\)/);
     await until('both answer', () => peering.quorumProblem() === null);
     isHanging = true;
     await until('both peers hang', () => hanging === 2);
-    changes.length = 0;
+    const changed = t.mock.method(mode.decider, 'peersChanged');
     const [wallMs, monotonicMs] = [Date.now(), performance.now()];
     const expire = t.mock.method(peering.states, 'expire');
     // A method that is mocked twice is not restored.
@@ -93,7 +73,7 @@ describe('the peers of a monitor', () => {
     await until('the answers expire', () => peering.states.available.length === 0);
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(0\/2\)/);
     assert.deepEqual(
-      changes.flatMap(({ caches }) => caches),
+      changed.mock.calls.flatMap(({ arguments: [{ caches }] }) => caches),
       ['edge-1'],
       'and the caches are combined again without them',
     );
@@ -103,23 +83,22 @@ describe('the peers of a monitor', () => {
   it('are reported as failed if they answer but have stopped polling', async (t) => {
     const polledOnce = edgeUp.replace('"isAvailable"', '"lastPoll":"2026-12-24T00:00:00Z","isAvailable"');
     const server = await httpServer(t, (_request, response) => response.end(polledOnce));
-    const { peering, results } = peeringOf(t);
-    peering.apply(configOf({ 'tm-b': server.port }));
-    await until('an answer', () => results.some(({ outcome }) => outcome.kind === 'answer'));
+    const { peering, apply } = legacyModeOf(t);
+    apply(configOf({ 'tm-b': server.port }));
+    await until('an answer', () => peering.states.available.length === 1);
     const monotonicMs = performance.now();
     t.mock.method(performance, 'now', () => monotonicMs + 61_000);
-    await until('a failure', () => {
-      const outcome = results.at(-1)?.outcome;
-      return outcome?.kind === 'error' && /no new poll of a cache for 6\d s/.test(outcome.reason);
-    });
+    await until('a failure', () =>
+      /no new poll of a cache for 6\d s/.test(`${peering.states.sorted[0]?.error}`),
+    );
   });
 
   it('are a quorum as soon as they answer, even if it was checked before there was a config', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end(edgeUp));
-    const { peering } = peeringOf(t);
+    const { peering, apply } = legacyModeOf(t);
     assert.equal(peering.quorumProblem(), null);
     const { options, ...config } = configOf({ 'tm-b': server.port, 'tm-c': server.port }, 2);
-    peering.apply({ ...config, options: { ...options, intervalMs: 500 } });
+    apply({ ...config, options: { ...options, intervalMs: 500 } });
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(0\/2\)/);
     await until('both answer', () => peering.states.available.length === 2);
     assert.equal(peering.quorumProblem(), null);
@@ -128,24 +107,24 @@ describe('the peers of a monitor', () => {
   it('keep their quorum while a new one was not asked yet, and lose it when that one fails', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end(edgeUp));
     const bad = await httpServer(t, (_request, response) => response.end('no JSON'));
-    const { peering } = peeringOf(t);
-    peering.apply(configOf({ 'tm-b': server.port, 'tm-c': server.port }, 2));
+    const { peering, apply } = legacyModeOf(t);
+    apply(configOf({ 'tm-b': server.port, 'tm-c': server.port }, 2));
     await until('both answer', () => peering.quorumProblem() === null);
-    peering.apply(configOf({ 'tm-b': server.port, 'tm-d': server.port }, 2));
+    apply(configOf({ 'tm-b': server.port, 'tm-d': server.port }, 2));
     assert.equal(peering.quorumProblem(), null);
     await until('the new one answers', () => peering.waitingReason() === null);
     assert.equal(peering.quorumProblem(), null);
-    peering.apply(configOf({ 'tm-b': server.port, 'tm-e': bad.port }, 2));
+    apply(configOf({ 'tm-b': server.port, 'tm-e': bad.port }, 2));
     await until('the next one is asked', () => peering.waitingReason() === null);
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(1\/2\)/);
   });
 
   it('that the config removes do not count, and are not asked', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end(edgeUp));
-    const { peering, events } = peeringOf(t);
-    peering.apply(configOf({ 'tm-b': server.port, 'tm-c': server.port }, 1));
+    const { peering, apply, events } = legacyModeOf(t);
+    apply(configOf({ 'tm-b': server.port, 'tm-c': server.port }, 1));
     await until('both answer', () => peering.states.available.length === 2);
-    peering.apply(configOf({ 'tm-c': server.port }, 1));
+    apply(configOf({ 'tm-c': server.port }, 1));
     assert.deepEqual(
       peering.states.available.map(({ name }) => name),
       ['tm-c'],

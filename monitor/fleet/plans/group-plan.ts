@@ -8,10 +8,10 @@ import type { PollTarget } from '../../poll/poll-targets.ts';
 import { developerAssignment } from '../assignment/developer.ts';
 import { computeAssignment, NotInSnapshotError, siteAssignment } from '../assignment/from-snapshot.ts';
 import type { Assignment } from '../assignment/offers.ts';
-import { crStatesUrl, type PeerPlan } from '../links/peer-targets.ts';
+import { monitorUrl, type PeerPlan } from '../links/peer-targets.ts';
 import type { OwnershipConfig } from '../ownership/cache-ownership.ts';
 import { membersOf, Responsibility } from '../ownership/responsibility.ts';
-import type { PeerPollOptions } from '../peering/peer-poller.ts';
+import type { PeerPollOptions } from '../peering/peer-connection.ts';
 import { planSites, type SitePlan } from '../sites/site-plan.ts';
 
 /** The monitor cannot determine which caches it has to poll. */
@@ -75,7 +75,7 @@ export function planGroups(input: GroupPlanInput): GroupPlan {
     },
     otherGroups: document.groups.filter(({ name }) => name !== document.group),
     peers: membersOf(document).flatMap(({ name, host, port }) => {
-      const url = crStatesUrl(host, port, 'raw');
+      const url = monitorUrl(host, port);
       return name === self || url === null ? [] : [{ peer: name, url }];
     }),
     warnings: [

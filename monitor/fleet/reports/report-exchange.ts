@@ -1,10 +1,10 @@
 import { type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
-import type { CacheView } from '../../peers/cache-view.ts';
 import { clockShiftMs } from '../../peers/clock-shift.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
 import type { MovedCaches } from '../../peers/moved-caches.ts';
+import type { PeerStates } from '../../peers/peer-states.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import type { ValuesExchange } from '../values/values-exchange.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
@@ -12,7 +12,6 @@ import { byName } from '../verdicts/messages.ts';
 import type { MonitorId, Observer } from '../verdicts/roster-rows.ts';
 import { NEVER, newsMs, shownPathsMs } from '../verdicts/timing.ts';
 import { NO_CONFIG } from '../verdicts/verdicts-config.ts';
-import { OwnVerdicts } from './member-verdicts.ts';
 import { NewestStatuses } from './newest-statuses.ts';
 import { OtherSites } from './other-sites.ts';
 import { RemoteClock } from './remote-clock.ts';
@@ -26,16 +25,14 @@ export interface ReportExchangeOptions {
   readonly key: string;
   readonly verdicts: Verdicts;
   readonly older: Pick<OlderMonitors, 'reader'>;
-  readonly states: Pick<CacheStates, 'adoptHoldsOf' | 'lastPollMs'>;
+  readonly states: Pick<CacheStates, 'adoptHoldsOf' | 'lastPollMs' | 'polledLocally'>;
   readonly combined: Pick<CombinedStates, 'stays' | 'reviewMinimums'>;
   readonly moved: MovedCaches;
   readonly values?: Pick<ValuesExchange, 'write'>;
-  /** As in `OwnVerdicts`. */
-  readonly ownCaches?: () => readonly CacheView[] | null;
   /** Returns the groups that do not respond to this monitor, or null until it has asked them. */
   readonly unreachedGroups?: () => readonly GroupName[] | null;
-  /** Returns the members of this monitor's group that lack the default protections. */
-  readonly olderMembers?: () => readonly string[];
+  /** The other members of this monitor's group. */
+  readonly members?: Pick<PeerStates<string>, 'older'>;
   /** Called when another monitor's newer snapshot changes the status of a cache. */
   readonly onStatuses: (from: GroupName) => void;
 }
@@ -47,13 +44,11 @@ export class ReportExchange {
   readonly sites: OtherSites;
   readonly #options: ReportExchangeOptions;
   readonly #clocks = new WeakMap<MonitorId, RemoteClock>();
-  readonly #own: OwnVerdicts;
   #causes: ReportCauses | null = null;
 
   constructor(options: ReportExchangeOptions) {
     this.#options = options;
     this.senders = new Senders(options.key);
-    this.#own = new OwnVerdicts(options.verdicts.known, options.ownCaches ?? (() => null), options.states);
     this.sites = new OtherSites(options.verdicts.known);
   }
 
@@ -72,10 +67,7 @@ export class ReportExchange {
   /** Starts a request for the report of a monitor of `group`. */
   request(
     group: GroupName,
-    wanted: Pick<
-      ReportRequest,
-      'isWhole' | 'cursor' | 'relay' | 'wantsPaths' | 'ownRevision' | 'knownRuns' | 'values'
-    >,
+    wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay' | 'wantsPaths' | 'knownRuns' | 'values'>,
     cursorOf = '',
   ): ReportRequest {
     const { verdicts } = this.#options;
@@ -110,9 +102,7 @@ export class ReportExchange {
     const reached = request.site ? [] : relay.filter((one) => roster.reaches(groupName(one)));
     const askedBy = request.site ? [] : roster.requestAges(group === self.group);
     const isShared = !uplink.isBeyond(group);
-    const olderMembers =
-      request.isWhole && group !== self.group ? (this.#options.olderMembers?.() ?? []) : [];
-    const own = this.#own.write(request);
+    const olderMembers = request.isWhole && group !== self.group ? (this.#options.members?.older ?? []) : [];
     const groups = this.sites.groupsFor(request);
     // The members of a group ask each other, so each speaks only for itself.
     const values = this.#options.values?.write(
@@ -132,7 +122,7 @@ export class ReportExchange {
         network.beyondMs > NEVER && { beyondAgeMs: Math.max(0, Math.round(nowMs - network.beyondMs)) }),
       ...(olderMembers.length > 0 && { olderMembers }),
       ...(askedBy.length > 0 && { askedBy }),
-      ...(own && { own }),
+      ...(group === self.group && this.#forMembers()),
       ...(values && { values }),
       ...(reached.length === 0 ? {} : { reached }),
       ...this.statuses.newsFor(request, wallMs),
@@ -188,5 +178,16 @@ export class ReportExchange {
       summaries,
     });
     return polled;
+  }
+
+  /** Returns what shows whether this monitor can poll its share. */
+  #forMembers(): Pick<Report, 'isCutOff' | 'lastPollMs'> {
+    const { states, verdicts } = this.#options;
+    const { network, nowMs } = verdicts.known;
+    return {
+      ...(network.cutOffReason(nowMs) !== null && { isCutOff: true }),
+      ...(states.polledLocally.length > 0 &&
+        states.lastPollMs > 0 && { lastPollMs: Math.trunc(states.lastPollMs) }),
+    };
   }
 }

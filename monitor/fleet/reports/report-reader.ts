@@ -33,7 +33,7 @@ export interface GroupFinding {
 }
 
 /** @param shiftMs moves the times of a hold to this monitor's clock */
-export function readVerdict(row: VerdictRow, shiftMs = 0): Verdict {
+function readVerdict(row: VerdictRow, shiftMs = 0): Verdict {
   const [isAvailable, ipv4Available, ipv6Available, text, sent] = row;
   const findings = sent?.hold && shiftMs !== 0 ? readCopy(findingsShape, sent, shiftMs) : sent;
   return sharedVerdict({
@@ -124,14 +124,15 @@ export class ReceivedReport {
   }
 
   /**
-   * Returns a function that lists the caches that the sender's group polls. That visits each of them, and is rarely
-   * needed. Call this before the rows change the last states.
+   * Returns a function that lists the caches that the sender's group polls, or the sender itself if it is in this
+   * group. That visits each of them, and is rarely needed. Call this before the rows change the last states.
    */
   polledIn({ rows, summaries }: Reported): () => ReadonlyMap<CacheName, GroupFinding> {
-    const { roster, paths, caches } = this.#known;
+    const { self, roster, paths, caches } = this.#known;
     const { layout } = caches;
-    const group = this.news[0]?.monitor.group;
-    const isTheirs = (one: PlainObservation): boolean => one.isScheduled && one.observer.group === group;
+    const sender = this.news[0]?.monitor;
+    const isTheirs = ({ isScheduled, observer }: PlainObservation): boolean =>
+      isScheduled && (observer.group === self.group ? observer === sender : observer.group === sender?.group);
     const findings: (readonly [CacheName, GroupFinding])[] = [];
     for (const { caches: some, family, observation: one, isLastState } of rows) {
       const monitor = !isLastState && isTheirs(one) ? roster.find(one.observer) : undefined;

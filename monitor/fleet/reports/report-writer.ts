@@ -295,7 +295,7 @@ function outlastsPoller({ result, verdict }: Observation): boolean {
   return (hold ?? needs) !== undefined;
 }
 
-export function verdictRow(verdict: Verdict): VerdictRow {
+function verdictRow(verdict: Verdict): VerdictRow {
   const { isAvailable, ipv4Available, ipv6Available, cause } = verdict;
   const row = [isAvailable, ipv4Available, ipv6Available, statusText(verdict)] as const;
   return cause === HEALTHY ? row : [...row, sentFindings(cause)];

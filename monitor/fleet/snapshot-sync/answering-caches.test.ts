@@ -17,8 +17,9 @@ function monitorWith(reasons: { gate: string | null; quorum: string | null }, fe
     combined: { get: (cache: string) => ({ decided: VERDICTS[cache] ?? null }) },
     peering: { states: { sorted: [] }, notReadyReason: () => reasons.quorum },
     gateClosedReason: () => reasons.gate,
+    fetchSnapshot,
   };
-  return new AnsweringCaches(source, fetchSnapshot);
+  return new AnsweringCaches(source);
 }
 
 const removal = { missing: Object.keys(VERDICTS).map(cacheName), kept: [cacheName('dead')] };

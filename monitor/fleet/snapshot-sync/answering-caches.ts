@@ -15,17 +15,16 @@ export interface VerdictSource {
     notReadyReason(): string | null;
   };
   gateClosedReason(): string | null;
+  fetchSnapshot(): void;
 }
 
 /** Tells the shrink guard which caches answer. It goes by the combined verdicts, so that all monitors decide alike. */
 export class AnsweringCaches {
   readonly #source: VerdictSource;
-  readonly #fetchSnapshot: () => void;
   #isAwaited = false;
 
-  constructor(source: VerdictSource, fetchSnapshot: () => void) {
+  constructor(source: VerdictSource) {
     this.#source = source;
-    this.#fetchSnapshot = fetchSnapshot;
   }
 
   /** A monitor that is starting or cut off cannot tell, or it would take every cache for dead. */
@@ -49,7 +48,7 @@ export class AnsweringCaches {
 
   /** Call it when the readiness gate opens, so that a snapshot which waits for that is decided immediately. */
   gateOpened(): void {
-    if (this.#isAwaited && this.#source.gateClosedReason() === null) this.#fetchSnapshot();
+    if (this.#isAwaited && this.#source.gateClosedReason() === null) this.#source.fetchSnapshot();
   }
 }
 

@@ -1,15 +1,16 @@
-import { SNAPSHOT_STATE_ROUTE } from '../../api/paths.ts';
+import { keepOnly } from '../../../common/maps.ts';
+import { monotonicNow } from '../../../common/time.ts';
+import { OBSERVATIONS_ROUTE, SNAPSHOT_STATE_ROUTE } from '../../api/paths.ts';
 import { read } from '../../api/reader.ts';
 import { type SnapshotState, type StateRequest, snapshotState } from '../../api/snapshot-state-route.ts';
 import { fetchOlderState } from '../compat/older-state.ts';
-import type { Links, Member } from '../links/links.ts';
+import type { Link, Links, Member } from '../links/links.ts';
 import { isUnknownRoute, MissingRouteError } from '../links/monitor-client.ts';
+import type { Topic } from '../peering/link-poller.ts';
+import { NEVER } from '../verdicts/timing.ts';
 
 /** The pause between two requests over one link: while news spreads, while monitors differ, and otherwise. */
 export const PAUSES_MS = { news: 500, differing: 3000, calm: 15_000 } as const;
-
-/** Every monitor gets a request this often, which shows whether it is a Go monitor. It may have been rolled back. */
-const MAX_PAUSE_MS = 300_000;
 
 /** A list of 100,000 caches would fit. */
 const MAX_BYTES = 128 * 2 ** 20;
@@ -23,51 +24,53 @@ export interface Contact extends Member {
   /** `unknown`: it responds, but says nothing of its snapshot. Null until the first request has ended. */
   outcome: 'answered' | 'unknown' | 'failed' | null;
   askedMs: number;
-  isRunning: boolean;
 }
 
-export interface ContactsOptions {
-  readonly links: Pick<Links, 'client' | 'missing'>;
-  readonly pauseMs: (contact: Contact) => number;
-  readonly request: (contact: Contact) => StateRequest;
+/** Writes the requests, and reads the answers. */
+export interface StateReader {
+  pauseMs(contact: Contact): number;
+  startRequest(contact: Contact): StateRequest;
   /** Called after each request, with null if it has failed. */
-  readonly onResult: (state: SnapshotState | null, request: StateRequest, sentMs: number) => void;
-  readonly onFault: (error: unknown) => void;
+  receive(state: SnapshotState | null, request: StateRequest, sentMs: number): void;
 }
 
 export interface ContactsConfig {
   readonly cdn: string;
-  /** The members of each link. */
-  readonly links: readonly (readonly Member[])[];
+  readonly links: readonly Link[];
   readonly timeoutMs: number;
   /** The time for which a Go monitor may keep the verdict of an old address, without saying so. */
   readonly olderMoveMs: number;
 }
 
 /** Asks one member of each link for the state of its snapshot. Go monitors pass nothing on, so it asks all of those. */
-export class Contacts {
-  /** One member of each link, and all Go monitors. */
-  current: readonly Contact[] = [];
-  readonly #options: ContactsOptions;
+export class Contacts implements Topic {
+  readonly #links: Links;
+  readonly #reader: StateReader;
   #byName = new Map<string, Contact>();
-  #byLink: readonly (readonly Contact[])[] = [];
+  readonly #chosen = new Map<Link, readonly Contact[]>();
   #config: ContactsConfig = { cdn: '', links: [], timeoutMs: 0, olderMoveMs: 0 };
 
-  constructor(options: ContactsOptions) {
-    this.#options = options;
+  constructor(links: Links, reader: StateReader) {
+    this.#links = links;
+    this.#reader = reader;
   }
 
   apply(config: ContactsConfig): void {
     const contactOf = (member: Member): Contact => {
-      const known = this.get(member.name);
-      return known?.url === member.url
-        ? known
-        : { ...member, state: null, outcome: null, askedMs: -MAX_PAUSE_MS, isRunning: false };
+      const known = this.#byName.get(member.name);
+      return known?.url === member.url ? known : { ...member, state: null, outcome: null, askedMs: NEVER };
     };
     this.#config = config;
-    this.#byLink = config.links.map((members) => members.map(contactOf));
-    this.#byName = new Map(this.#byLink.flat().map((one) => [one.name, one]));
-    this.#chooseCurrent();
+    this.#byName = new Map(
+      config.links.flatMap(({ members }) => members.map((one) => [one.name, contactOf(one)])),
+    );
+    keepOnly(this.#chosen, new Set(config.links));
+    for (const link of config.links) this.#choose(link);
+  }
+
+  /** One member of each link, and all Go monitors. */
+  get current(): readonly Contact[] {
+    return [...this.#chosen.values()].flat();
   }
 
   /** The base URLs of all other monitors. */
@@ -75,50 +78,48 @@ export class Contacts {
     return Array.from(this.#byName.values(), ({ url }) => url);
   }
 
-  get(monitor: string): Contact | undefined {
-    return this.#byName.get(monitor);
-  }
-
-  /** Sends the requests that are due. */
-  tick(nowMs: number): void {
-    const { pauseMs, onFault } = this.#options;
-    const due = this.current.filter((one) => nowMs - one.askedMs >= pauseMs(one));
-    for (const contact of this.#byName.values())
-      if (!contact.isRunning && (nowMs - contact.askedMs >= MAX_PAUSE_MS || due.includes(contact)))
-        this.#ask(contact, nowMs).catch(onFault);
-  }
-
-  /** The chosen member stays while it answers. Otherwise each of the other members gets its turn. */
-  #chooseCurrent(): void {
-    this.current = this.#byLink.flatMap((members) => {
-      const newer = members.filter((one) => !this.lacksRoute(one)).sort((a, b) => a.askedMs - b.askedMs);
-      const chosen =
-        newer.findLast(({ outcome }) => outcome === 'answered') ??
-        newer.find((one) => one.isRunning) ??
-        newer[0];
-      return members.filter((one) => one === chosen || !newer.includes(one));
-    });
-  }
-
   /** Returns true for a Go monitor. */
   lacksRoute({ url }: Contact): boolean {
-    return this.#options.links.missing.has(url, SNAPSHOT_STATE_ROUTE);
+    return this.#links.missing.has(url, SNAPSHOT_STATE_ROUTE);
   }
 
-  async #ask(contact: Contact, nowMs: number): Promise<void> {
-    const request = this.#options.request(contact);
+  due(link: Link): readonly Member[] {
+    const nowMs = monotonicNow();
+    if (!this.#chosen.has(link)) return [];
+    return this.#choose(link).filter((one) => nowMs - one.askedMs >= this.#reader.pauseMs(one));
+  }
+
+  async ask(link: Link, { name }: Member): Promise<boolean> {
+    const [contact, nowMs] = [this.#byName.get(name), monotonicNow()];
+    if (contact === undefined) return false;
+    const request = this.#reader.startRequest(contact);
     contact.askedMs = nowMs;
-    contact.isRunning = true;
     // The polls for verdicts meet the same failures, and report them.
     const result = await this.#fetch(contact, request).catch((error) =>
       lacksRoute(error) ? 'unknown' : 'failed',
     );
     const state = typeof result === 'object' && result.cdn === this.#config.cdn ? result : null;
-    contact.isRunning = false;
     contact.outcome = state !== null ? 'answered' : result === 'failed' ? result : 'unknown';
     if (state !== null) this.#store(contact, state, nowMs);
-    this.#chooseCurrent();
-    this.#options.onResult(state, request, nowMs);
+    if (this.#chosen.has(link)) this.#choose(link);
+    this.#reader.receive(state, request, nowMs);
+    return false;
+  }
+
+  /** The chosen member stays while it answers, because the members of a group may have different snapshots. */
+  #choose(link: Link): readonly Contact[] {
+    const all = link.inTurn.flatMap(({ name }) => this.#byName.get(name) ?? []);
+    const newer = all.filter(
+      (one) => !this.lacksRoute(one) && !this.#links.missing.has(one.url, OBSERVATIONS_ROUTE),
+    );
+    const working = newer.filter(
+      ({ name, outcome }) => (outcome ?? 'answered') === 'answered' && link.rotation.isAnswering(name),
+    );
+    const one =
+      working.find((contact) => this.#chosen.get(link)?.includes(contact)) ?? working[0] ?? newer[0];
+    const chosen = [...(one ? [one] : []), ...all.filter((contact) => !newer.includes(contact))];
+    this.#chosen.set(link, chosen);
+    return chosen;
   }
 
   #store(contact: Contact, state: SnapshotState, nowMs: number): void {
@@ -130,7 +131,7 @@ export class Contacts {
   }
 
   async #fetch({ name, url }: Contact, request: StateRequest): Promise<SnapshotState> {
-    const { client, missing } = this.#options.links;
+    const { client, missing } = this.#links;
     const limits = { timeoutMs: this.#config.timeoutMs, maxBytes: MAX_BYTES, maxTransferMs: MAX_TRANSFER_MS };
     const get = (route: string): Promise<unknown> => client.json(url + route, limits);
     if (!missing.isPaused(url, SNAPSHOT_STATE_ROUTE)) {

@@ -11,10 +11,9 @@ it('while renames continue, routers get recent snapshots, and each former name e
   const moves = new Moves({
     decider,
     moved,
-    pollSoon() {},
-    onEnd() {},
+    polling: { pollSoon() {} },
+    mode: { pace: USUAL_PACE, moveEnded() {} },
     awaitsOthers: () => false,
-    pace: () => USUAL_PACE,
   });
   const [snapshots, everyMs] = [[] as Snapshot[], 4000];
   const nameAt = (step: number) => cacheName(`edge-v${step}`);

@@ -17,11 +17,10 @@ const NEW_NAMES_MS = 5000;
 export interface MovesOptions {
   readonly decider: Pick<Decider, 'views' | 'dropUnproven'>;
   readonly moved: MovedCaches;
-  readonly pollSoon: (cache: CacheName, family: Family) => void;
+  readonly polling: { pollSoon(cache: CacheName, family: Family): void };
+  readonly mode: { readonly pace: Pace; moveEnded(): void };
   /** Returns true if other monitors should get more time to follow. */
   readonly awaitsOthers: (waitedMs: number) => boolean;
-  readonly pace: () => Pace;
-  readonly onEnd: () => void;
 }
 
 /** How long a move may take, and how long monitors that name no endpoint may still poll the old one. */
@@ -102,7 +101,7 @@ export class Moves {
   }
 
   tick(nowMs: number, wallMs: number): void {
-    const { decider, moved, pollSoon, awaitsOthers, pace, onEnd } = this.#options;
+    const { decider, moved, polling, mode, awaitsOthers } = this.#options;
     for (const name of expired(this.#recentUntilMs, nowMs)) moved.recent.delete(name);
     if (expired(this.#formerUntilMs, nowMs).length > 0)
       moved.newNames = new Map([...moved.newNames].filter(([old]) => this.#formerUntilMs.has(old)));
@@ -112,18 +111,18 @@ export class Moves {
       const [family] = decider.views.get(name)?.unproven ?? [];
       if (family === undefined || family === this.#polledOver.get(name)) continue;
       this.#polledOver.set(name, family);
-      pollSoon(name, family);
+      polling.pollSoon(name, family);
     }
     const waitedMs = nowMs - step.sinceMs;
     if (step.hasRenames && waitedMs < NEW_NAMES_MS) return;
     const ending = [...step.moved.keys()].filter((name) => !next?.moved.has(name));
     const isAwaited = ending.some((name) => this.#isUnproven(name)) || awaitsOthers(waitedMs);
-    if (isAwaited && waitedMs < pace().longer(step.limitMs)) return;
+    if (isAwaited && waitedMs < mode.pace.longer(step.limitMs)) return;
     for (const name of ending) decider.dropUnproven(name, wallMs);
     this.#steps.shift();
     this.published = step.snapshot;
     this.#listMoving();
-    onEnd();
+    mode.moveEnded();
   }
 
   #isUnproven(name: CacheName): boolean {

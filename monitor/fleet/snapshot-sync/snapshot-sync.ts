@@ -11,13 +11,13 @@ import { isPolledLocally } from '../../health/cache-state.ts';
 import { withOtherStatuses } from '../../peers/other-statuses.ts';
 import type { AddressBook } from '../../pipeline/names/address-book.ts';
 import type { Tester } from '../../pipeline/names/known-name.ts';
-import type { Links } from '../links/links.ts';
+import type { MonitorContext, MonitorParts } from '../context.ts';
 import type { Plan } from '../plans/plan.ts';
 import { AddressExchange } from './address-exchange.ts';
-import { type Contact, Contacts, PAUSES_MS } from './contacts.ts';
+import { type Contact, Contacts, PAUSES_MS, type StateReader } from './contacts.ts';
 import { FileCopies } from './file-copies.ts';
 import { FollowedCaches } from './followed-caches.ts';
-import { Moves, type MovesOptions, type MoveTimes } from './moves.ts';
+import { Moves, type MoveTimes } from './moves.ts';
 import { SharedTrial } from './shared-trial.ts';
 import type { TrySample } from './trial-polls.ts';
 
@@ -34,37 +34,18 @@ const FOLLOW_MS = 5000;
 
 const MAX_REMEMBERED_NEWS = 1000;
 
-export interface SnapshotSyncOptions extends Pick<MovesOptions, 'decider' | 'moved' | 'pollSoon' | 'pace'> {
-  /** As `monitor` in `SnapshotState`. */
-  readonly self: string;
-  readonly isDistributed: boolean;
-  readonly links: Links;
-  /** The caches that are listed by name. */
-  readonly addresses: AddressBook;
-  readonly log: Log;
-  readonly trySample: TrySample;
-  readonly awaitsAssignment: () => boolean;
-  /** Returns the date of a newer snapshot that a report has named. It may be from a group that is out of reach. */
-  readonly reportedDateMs: () => number | undefined;
-  /** Asks Traffic Ops early. */
-  readonly fetchSnapshot: () => void;
-  /** Called when `follow` has another result. */
-  readonly onChange: () => void;
-  /** Called when the results from old addresses and ports have stopped counting. */
-  readonly onMoved: () => void;
-  /** Called when `waitingReason` may have changed. */
-  readonly onProgress: () => void;
-  readonly onFault: (error: unknown) => void;
-}
-
 /**
  * Connects the parts of this folder, which keep the monitors of a CDN on one snapshot. See
  * docs/concepts/changed-ports-and-names.md.
  */
-export class SnapshotSync {
+export class SnapshotSync implements StateReader {
   readonly trial: SharedTrial;
   readonly moves: Moves;
-  readonly #options: SnapshotSyncOptions;
+  readonly #context: MonitorContext;
+  readonly #parts: MonitorParts;
+  /** As `monitor` in `SnapshotState`. */
+  readonly #self: string;
+  readonly #log: Log;
   readonly #contacts: Contacts;
   readonly #addresses: AddressExchange;
   readonly #caches = new FollowedCaches();
@@ -80,46 +61,44 @@ export class SnapshotSync {
   /** The time since which another monitor serves newer caches, and whether a request for them is running. */
   #behindSinceMs: number | null = null;
   #isFetchingCaches = false;
-  #timer: NodeJS.Timeout | undefined;
+  #isConnected = false;
 
-  constructor(options: SnapshotSyncOptions) {
-    this.#options = options;
-    this.#addresses = new AddressExchange(options.self, options.addresses);
-    this.#contacts = new Contacts({
-      ...options,
-      pauseMs: (contact) => this.#pauseMs(contact),
-      request: (contact) => this.#startRequest(contact),
-      onResult: (state, request, sentMs) => {
-        if (request.since !== undefined) this.#isFetchingCaches = false;
-        if (state !== null) this.#receive(state, request, sentMs);
-        this.#reviewLag(clock.now());
-        options.onProgress();
-      },
-    });
+  /** @param addresses the caches that are listed by name */
+  constructor(context: MonitorContext, parts: MonitorParts, addresses: AddressBook, trySample: TrySample) {
+    const { site } = context.settings().monitor;
+    const { mode, moved, polling } = parts;
+    const { decider } = mode;
+    const self = site ? `${site.name}/${context.self}` : context.self;
+    this.#context = context;
+    this.#parts = parts;
+    this.#self = self;
+    this.#log = context.logs.for('config');
+    this.#addresses = new AddressExchange(self, addresses);
+    this.#contacts = new Contacts(mode.links, this);
+    mode.poller.add(this.#contacts);
     this.trial = new SharedTrial({
-      ...options,
+      self,
       clock,
-      isPolledHere: (cache) => isPolledLocally(options.decider.views.get(cache) ?? { phase: 'remote' }),
-      contacts: () => (options.awaitsAssignment() ? null : this.#contacts.current),
+      trySample,
+      isPolledHere: (cache) => isPolledLocally(decider.views.get(cache) ?? { phase: 'remote' }),
+      contacts: () => (mode.assignmentReason === null ? this.#contacts.current : null),
       onWait: () => this.#hurry(),
       onOvertaken: (id) => this.#fetchOnce(`overtaken by ${id}`),
     });
-    this.moves = new Moves({
-      ...options,
-      awaitsOthers: (waitedMs) => this.#contacts.current.some((one) => this.#isAwaited(one, waitedMs)),
-      onEnd: options.onMoved,
-    });
+    const awaitsOthers = (waitedMs: number): boolean =>
+      this.#contacts.current.some((one) => this.#isAwaited(one, waitedMs));
+    this.moves = new Moves({ decider, moved, polling, mode, awaitsOthers });
   }
 
   /** The `snapshotId` whose caches this monitor follows. */
   get id(): string {
-    return this.#options.moved.snapshotId;
+    return this.#parts.moved.snapshotId;
   }
 
   /** Returns this monitor's snapshot with the newer caches or the drains of other monitors. */
   follow(snapshot: Snapshot): Snapshot {
     const { isFromFile, caches } = snapshot.monitoring;
-    this.#files = isFromFile ? (this.#files ?? new FileCopies(this.#options.self)) : null;
+    this.#files = isFromFile ? (this.#files ?? new FileCopies(this.#self)) : null;
     this.#files?.apply(snapshotId(snapshot), caches, clock.now());
     this.#drains = this.#wantedDrains;
     const statuses = new Map(this.#drains.map((name) => [name, 'ADMIN_DOWN']));
@@ -135,7 +114,7 @@ export class SnapshotSync {
     const changes = this.#caches.apply(snapshot, monitoring);
     this.#fetchMs = fetchMs(monitoring.caches.size);
     this.#cdn = snapshot.crConfig.stats.CDN_name ?? '';
-    this.#options.moved.snapshotId = this.#files === null ? String(this.#caches.date) : snapshotId(snapshot);
+    this.#parts.moved.snapshotId = this.#files === null ? String(this.#caches.date) : snapshotId(snapshot);
     // Each of two IP families needs a turn and a timeout, and the news may pass through a third group.
     const times = (): MoveTimes => {
       const timeoutMs = targets.reduce((most, one) => Math.max(most, one.timeoutMs), 0);
@@ -147,30 +126,17 @@ export class SnapshotSync {
   }
 
   /** Asks the monitors of this plan from now on. Call it once `links` has them. */
-  connect({ peers, groups, caches: { settings, parameters } }: Plan): void {
-    const all =
-      groups === null
-        ? peers.targets.map(({ peer, url }) => [{ name: peer, url: new URL(url).origin }])
-        : this.#options.links.all.map(({ inTurn }) => inTurn);
-    const links = settings.developerCaches.length > 0 ? [] : all;
+  connect({ caches: { settings, parameters } }: Plan): void {
+    const { links, poller } = this.#parts.mode;
     this.#contacts.apply({
       cdn: this.#cdn,
-      links,
+      links: settings.developerCaches.length > 0 ? [] : links.all,
       timeoutMs: 2 * settings.httpTimeoutMs,
       olderMoveMs: 2 * parameters.healthIntervalMs,
     });
-    this.#contacts.tick(clock.now());
-    this.#timer ??= setInterval(() => {
-      try {
-        this.#tick(clock.now());
-      } catch (error) {
-        this.#options.onFault(error);
-      }
-    }, TICK_MS).unref();
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
+    poller.pollNow(this.#contacts);
+    if (!this.#isConnected) this.#context.lifetime.every(TICK_MS, () => this.#tick(clock.now()));
+    this.#isConnected = true;
   }
 
   /** Returns what the readiness gate waits for, or null. */
@@ -184,7 +150,7 @@ export class SnapshotSync {
 
   /** As in `TrafficOpsFeedOptions`. */
   isReleased(id: string): boolean {
-    const isReported = this.#options.reportedDateMs() === 1000 * dateOfId(id);
+    const isReported = this.#parts.mode.reportedDateMs === 1000 * dateOfId(id);
     return isReported || id === this.id || this.#contacts.current.some(({ state }) => state?.id === id);
   }
 
@@ -200,7 +166,7 @@ export class SnapshotSync {
 
   /** Returns who tries new addresses of a cache, or null before it is in a plan. Go monitors share no addresses. */
   testerOf(cache: CacheName): Tester | null {
-    const [state, contacts] = [this.#options.decider.views.get(cache), this.#contacts.current];
+    const [state, contacts] = [this.#parts.mode.decider.views.get(cache), this.#contacts.current];
     if (state === undefined) return null;
     if (state.phase === 'online' || state.phase === 'unpollable' || state.monitored.status === 'OFFLINE')
       return 'unconfirmed';
@@ -217,7 +183,7 @@ export class SnapshotSync {
     return {
       version: 1,
       cdn: this.#cdn,
-      monitor: this.#options.self,
+      monitor: this.#self,
       id: this.id,
       changedDate: this.#files === null ? this.#caches.changedDate : 0,
       isMoving: this.moves.hasUnproven,
@@ -240,22 +206,22 @@ export class SnapshotSync {
     this.#reviewLag(nowMs);
     this.#reviewFiles(nowMs);
     moves.tick(nowMs, Date.now());
-    this.#contacts.tick(nowMs);
-    this.#options.onProgress();
+    this.#parts.mode.poller.pollNow(this.#contacts);
+    this.#parts.gate.update();
   }
 
-  #pauseMs(contact: Contact): number {
+  pauseMs(contact: Contact): number {
     const { state, outcome } = contact;
     if (outcome === 'unknown') return PAUSES_MS.calm;
     const lacksTable = outcome === 'answered' && this.#addresses.lacksTableOf(contact);
-    if (clock.now() < this.#hurriesUntilMs || lacksTable) return this.#options.pace().longer(PAUSES_MS.news);
+    if (clock.now() < this.#hurriesUntilMs || lacksTable) return this.#parts.mode.pace.longer(PAUSES_MS.news);
     const differs = this.#isAhead(state) || this.#files?.hasOthers;
     return outcome === 'failed' || differs || this.trial.id !== undefined || this.#addresses.news !== ''
       ? PAUSES_MS.differing
       : PAUSES_MS.calm;
   }
 
-  #startRequest(contact: Contact): StateRequest {
+  startRequest(contact: Contact): StateRequest {
     const isOverdue = clock.now() >= (this.#behindSinceMs ?? Number.POSITIVE_INFINITY) + this.#fetchMs;
     const ahead = this.#contacts.current.filter(
       (one) => one.outcome === 'answered' && this.#isAhead(one.state),
@@ -274,7 +240,14 @@ export class SnapshotSync {
     };
   }
 
-  #receive(state: SnapshotState, { since }: StateRequest, sentMs: number): void {
+  receive(state: SnapshotState | null, request: StateRequest, sentMs: number): void {
+    if (request.since !== undefined) this.#isFetchingCaches = false;
+    if (state !== null) this.#read(state, request, sentMs);
+    this.#reviewLag(clock.now());
+    this.#parts.gate.update();
+  }
+
+  #read(state: SnapshotState, { since }: StateRequest, sentMs: number): void {
     const { trial, caches } = state;
     this.#files?.receive(state, sentMs);
     if (state.addresses !== undefined) this.#addresses.receive(state.addresses, sentMs);
@@ -287,7 +260,7 @@ export class SnapshotSync {
   }
 
   #followCaches({ id, monitor }: SnapshotState, caches: ChangedCaches): void {
-    const { log, onChange } = this.#options;
+    const log = this.#log;
     const subject = `monitor ${monitor} has a newer snapshot, date ${id}`;
     try {
       this.#caches.receive(dateOfId(id), caches);
@@ -299,7 +272,7 @@ export class SnapshotSync {
       return;
     }
     log.info(`${subject}: its caches, addresses and ports apply until this monitor has it too`);
-    onChange();
+    this.#parts.applyAgain();
   }
 
   #reviewLag(nowMs: number): void {
@@ -309,7 +282,7 @@ export class SnapshotSync {
   }
 
   #reviewFiles(nowMs: number): void {
-    const { log, onChange } = this.#options;
+    const log = this.#log;
     if (this.#files === null) return;
     this.#files.expire(nowMs);
     const [drains, differing] = [this.#wantedDrains, this.differingFiles];
@@ -317,7 +290,7 @@ export class SnapshotSync {
       log.info(
         `the CDN files of other monitors drain ${drains.length === 0 ? 'no cache now' : counted(drains)}`,
       );
-      onChange();
+      this.#parts.applyAgain();
     }
     if (differing.length === 0) {
       if (this.#throttle.reset('files')) log.info('all monitors have the same CDN file again');
@@ -328,7 +301,7 @@ export class SnapshotSync {
   }
 
   get #wantedDrains(): readonly CacheName[] {
-    return this.#options.isDistributed ? (this.#files?.drains ?? []) : [];
+    return this.#parts.mode.decider.isShared ? (this.#files?.drains ?? []) : [];
   }
 
   /** Returns true if a monitor serves caches that this one may not know. A date in the future is a mistake. */
@@ -348,7 +321,7 @@ export class SnapshotSync {
   }
 
   #fetchOnce(reason: string): void {
-    if (this.#remember(reason)) this.#options.fetchSnapshot();
+    if (this.#remember(reason)) this.#parts.fetchSnapshot();
   }
 
   /** Returns false if it was remembered already. */

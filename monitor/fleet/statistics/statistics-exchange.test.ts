@@ -16,7 +16,7 @@ import { until } from '../../../common/testing/waiting.ts';
 import type { PollingParameters } from '../../poll/polling-parameters.ts';
 import { Statistics } from '../../stats/statistics.ts';
 import { monitoredWith } from '../../stats/testing/samples.ts';
-import { linksOf } from '../../testing/links.ts';
+import { linksOf, pollerOf } from '../../testing/links.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
 import { reportDocument } from './statistics-format.ts';
@@ -98,12 +98,11 @@ async function exchangeWith(
     failovers: [],
   };
   const warnings: string[] = [];
+  const links = linksOf(t, groups);
   const exchange = new StatisticsExchange({
-    self: monitorName('tm-0'),
-    links: linksOf(t, groups),
+    links,
     statistics,
     log: { debug() {}, info() {}, warning: (text: string) => warnings.push(text), error() {} },
-    failoverMs: () => 0,
     observed: {
       get: () => undefined,
       polledBy: () => [],
@@ -111,11 +110,11 @@ async function exchangeWith(
       hasDiedUnpolled: () => false,
       reliesOnOthers: () => false,
     },
-    hasGroupVerdict: () => true,
-    groupOf: () => 'own',
-    onFault: (error) => assert.fail(String(error)),
+    mode: { failoverMs: 0, isMonitoredByGroup: () => true, groupOf: () => 'own' },
   });
-  t.after(() => exchange.stop());
+  const poller = pollerOf(t, links, { fetchReport: () => new Promise(() => {}) });
+  poller.add(exchange);
+  poller.apply(options);
   exchange.apply(document, options, parameters);
   return { exchange, statistics, warnings, ports };
 }

@@ -9,12 +9,12 @@ import { monotonicNow } from '../../../common/time.ts';
 import { oneStep } from '../../../common/work.ts';
 import { STATISTICS_ROUTE } from '../../api/paths.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
-import { PollLoop } from '../../poll/poll-loop.ts';
 import type { PollingParameters } from '../../poll/polling-parameters.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import type { Link, Links, Member } from '../links/links.ts';
-import type { PeerPollOptions } from '../peering/peer-poller.ts';
+import type { Topic } from '../peering/link-poller.ts';
+import type { PeerPollOptions } from '../peering/peer-connection.ts';
 import type { ObservedCaches } from '../verdicts/observed-caches.ts';
 import { type OtherMonitors, ReportReader } from './statistics-format.ts';
 
@@ -25,17 +25,16 @@ export interface CacheNews
 }
 
 export interface StatisticsExchangeOptions {
-  readonly self: MonitorName;
   readonly links: Links;
   readonly statistics: Statistics;
   readonly observed: CacheNews;
-  /** Returns the time after which another group takes over from a silent one. */
-  readonly failoverMs: () => number;
   readonly log: Log;
-  readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
-  readonly groupOf: OtherMonitors['groupOf'];
-  /** Called with internal errors. */
-  readonly onFault: (error: unknown) => void;
+  readonly mode: {
+    /** The time after which another group takes over from a silent one. */
+    readonly failoverMs: number;
+    isMonitoredByGroup(cache: CacheName): boolean;
+    groupOf(cache: CacheName): string | null;
+  };
 }
 
 /** Asks a member for its whole group. Monitors that do not know `sums` send one report per cache. */
@@ -59,18 +58,13 @@ const MAX_WAIT_MS = 5000;
 
 /** A polled group, or a polled member of the own group. Times are on the monotonic clock. */
 interface Source {
-  target: Link;
-  readonly options: PeerPollOptions;
-  /** The members that are being asked. */
-  readonly asked: Set<Member>;
-  readonly closed: AbortController;
   /** The running transfers that have delivered data. */
   readonly transfers: Set<{ readonly startMs: number; dataMs: number }>;
   /** The time from the start of the last complete transfer to the earliest start of the next one. */
   periodMs: number;
   nextMs: number;
-  /** The start of the first request since the last data, or null if there was none. */
-  waitingSinceMs: number | null;
+  /** The last of the members that were due. */
+  lastMember: Member | undefined;
 }
 
 /** At most this many groups are named in a log line. */
@@ -80,31 +74,16 @@ const MAX_NAMES = 10;
  * Exchanges statistics between groups. It polls the others for the traffic of their caches, and fetches
  * details from them when a request needs these. See docs/internals/distributed-mode.md.
  */
-export class StatisticsExchange implements OtherMonitors {
+export class StatisticsExchange implements OtherMonitors, Topic {
   readonly #options: StatisticsExchangeOptions;
-  readonly #loop = new PollLoop<Link, PeerPollOptions, Source>({
-    nameOf: ({ name }) => name,
-    isSame: (a, b) => a === b,
-    open: (target, options) => ({
-      target,
-      options,
-      asked: new Set(),
-      closed: new AbortController(),
-      transfers: new Set(),
-      periodMs: 0,
-      nextMs: 0,
-      waitingSinceMs: null,
-    }),
-    close: ({ closed }) => closed.abort(),
-    onTick: (source) => this.#tick(source),
-    scheduleOptions: () => ({ seed: `${this.#options.self} statistics` }),
-  });
+  #sources = new Map<Link, Source>();
   readonly #slicer = new Slicer();
   /** The current problem of each monitor, so that it is logged only once. */
   readonly #problems = new Map<string, string>();
   /** The time until which the readiness gate waits for each source, from its first poll on. */
   readonly #awaitedMs = new Map<string, number>();
   #document: AssignmentDocument | null = null;
+  #polls = { intervalMs: 0, timeoutMs: 0, keepAlive: false };
   #statIntervalMs = 0;
   #isOn = false;
 
@@ -126,6 +105,7 @@ export class StatisticsExchange implements OtherMonitors {
   ): void {
     this.#isOn = isOn;
     this.#document = document;
+    this.#polls = options;
     this.#statIntervalMs = statIntervalMs;
     const targets = this.#options.links.all;
     keepOnly(this.#awaitedMs, new Set(targets.map(({ name }) => name)));
@@ -134,8 +114,8 @@ export class StatisticsExchange implements OtherMonitors {
       new Set<string>(targets.flatMap(({ members }) => members.map(({ name }) => name))),
     );
     for (const target of targets) if (this.#isStandby(target)) this.#awaitedMs.set(target.name, 0);
-    if (isOn) this.#loop.apply(targets, options);
-    else this.#loop.stop();
+    const fresh = (): Source => ({ transfers: new Set(), periodMs: 0, nextMs: 0, lastMember: undefined });
+    this.#sources = new Map(isOn ? targets.map((link) => [link, this.#sources.get(link) ?? fresh()]) : []);
   }
 
   /**
@@ -144,7 +124,7 @@ export class StatisticsExchange implements OtherMonitors {
    */
   waitingReason(): string | null {
     const nowMs = monotonicNow();
-    const names = [...this.#loop.states.keys()].filter(
+    const names = Array.from(this.#sources.keys(), ({ name }) => name).filter(
       (name) => nowMs <= (this.#awaitedMs.get(name) ?? nowMs),
     );
     return names.length === 0
@@ -152,16 +132,12 @@ export class StatisticsExchange implements OtherMonitors {
       : `statistics of other monitors not requested yet: ${names.slice(0, MAX_NAMES).join(', ')}`;
   }
 
-  stop(): void {
-    this.#loop.stop();
-  }
-
   hasGroupVerdict(cache: CacheName): boolean {
-    return this.#options.hasGroupVerdict(cache);
+    return this.#options.mode.isMonitoredByGroup(cache);
   }
 
   groupOf(cache: CacheName): string {
-    return this.#options.groupOf(cache);
+    return this.#options.mode.groupOf(cache) ?? 'unknown';
   }
 
   cachegroupOf(cache: CacheName): string | undefined {
@@ -180,16 +156,41 @@ export class StatisticsExchange implements OtherMonitors {
     this.#options.log.warning(message);
   }
 
-  #tick(source: Source): void {
-    const { target, options, transfers } = source;
-    const nowMs = monotonicNow();
-    this.#expire(nowMs - 2 * this.#renewalMs(options) - options.timeoutMs, nowMs);
-    if (this.#isStandby(target) && !this.#options.observed.reliesOnOthers(target.group)) return;
-    if (!this.#awaitedMs.has(target.name)) this.#awaitedMs.set(target.name, nowMs + MAX_WAIT_MS);
+  due(link: Link): readonly Member[] {
+    const source = this.#sources.get(link);
+    if (source === undefined) return [];
+    const [{ timeoutMs }, nowMs] = [this.#polls, monotonicNow()];
+    this.#expire(nowMs - 2 * this.#renewalMs - timeoutMs, nowMs);
+    if (this.#isStandby(link) && !this.#options.observed.reliesOnOthers(link.group)) return [];
+    this.#awaitedMs.getOrInsert(link.name, nowMs + MAX_WAIT_MS);
     // A second transfer would slow down the first. One that has stalled goes on beside it.
-    const isBusy = [...transfers].some(({ dataMs }) => nowMs - dataMs < options.timeoutMs);
-    if (isBusy || nowMs < source.nextMs) return;
-    void this.#poll(source).catch(this.#options.onFault);
+    const isBusy = [...source.transfers].some(({ dataMs }) => nowMs - dataMs < timeoutMs);
+    if (isBusy || nowMs < source.nextMs) return [];
+    const { answering, inTurn } = link;
+    // Statistics may get through where verdicts do not, so a group that fails is still tried.
+    const members = answering.length > 0 ? answering : inTurn.slice(0, 1);
+    source.lastMember = members.at(-1);
+    return members;
+  }
+
+  async ask(link: Link, member: Member, closed: AbortSignal): Promise<boolean> {
+    const [source, { name }] = [this.#sources.get(link), member];
+    if (source === undefined) return true;
+    const url = `${member.url}${STATISTICS_ROUTE}${link.kind === 'member' ? '' : OF_GROUP}`;
+    try {
+      await this.#transfer(link, source, url, closed, !this.#problems.has(name));
+      this.#problems.delete(name);
+    } catch (error) {
+      if (closed.aborted) return true;
+      const problem =
+        error instanceof Unreadable
+          ? `its statistics from ${url} are not used: ${error.message}`
+          : `cannot get its statistics from ${url}: ${requestProblem(error)}`;
+      this.#logProblem(name, problem);
+      if (member !== source.lastMember) return false;
+    }
+    this.#awaitedMs.set(link.name, 0);
+    return true;
   }
 
   /** A member that polls the same caches as this monitor is needed only after a lost path, or in a handover. */
@@ -198,53 +199,24 @@ export class StatisticsExchange implements OtherMonitors {
   }
 
   /** Statistics take up to this long from another group's poll to this monitor, if transfers are fast. */
-  #renewalMs({ intervalMs }: PeerPollOptions): number {
-    return 2 * intervalMs + this.#statIntervalMs;
+  get #renewalMs(): number {
+    return 2 * this.#polls.intervalMs + this.#statIntervalMs;
   }
 
   /** The reports of a slow source last longer: by its last transfer, and by the one that is running. */
   #expire(beforeMs: number, nowMs: number): void {
     const delays = new Map<MonitorName, number>();
-    for (const { target, periodMs, transfers } of this.#loop.states.values()) {
+    for (const [target, { periodMs, transfers }] of this.#sources) {
       const runningMs = Math.max(0, ...[...transfers].map(({ startMs }) => nowMs - startMs));
       for (const { name } of target.members) delays.set(name, periodMs + runningMs);
     }
-    const { statistics, observed, failoverMs } = this.#options;
+    const { statistics, observed, mode } = this.#options;
     statistics.expire(beforeMs, Date.now(), ({ cache, from }) => {
       // The clients of a dead cache move to others, and must not count twice.
       if (observed.hasDiedUnpolled(cache)) return Number.NEGATIVE_INFINITY;
       // A living one keeps its traffic until a stand-in measures it.
-      return (delays.get(from) ?? 0) + (observed.restsOnAnswer(cache) ? failoverMs() : 0);
+      return (delays.get(from) ?? 0) + (observed.restsOnAnswer(cache) ? mode.failoverMs : 0);
     });
-  }
-
-  /** Asks the link's members in turn, until one has sent its statistics. */
-  async #poll(source: Source): Promise<void> {
-    const { target, asked, closed } = source;
-    const { answering, inTurn } = target;
-    // Statistics may get through where verdicts do not, so a group that fails is still tried.
-    const members = (answering.length > 0 ? answering : inTurn.slice(0, 1)).filter((one) => !asked.has(one));
-    for (const member of members) {
-      const { name } = member;
-      const url = `${member.url}${STATISTICS_ROUTE}${target.kind === 'member' ? '' : OF_GROUP}`;
-      if (asked.has(member)) return;
-      asked.add(member);
-      try {
-        await this.#transfer(source, url, !this.#problems.has(name));
-        this.#problems.delete(name);
-        break;
-      } catch (error) {
-        if (closed.signal.aborted) return;
-        const problem =
-          error instanceof Unreadable
-            ? `its statistics from ${url} are not used: ${error.message}`
-            : `cannot get its statistics from ${url}: ${requestProblem(error)}`;
-        this.#logProblem(name, problem);
-      } finally {
-        asked.delete(member);
-      }
-    }
-    if (members.length > 0) this.#awaitedMs.set(target.name, 0);
   }
 
   /**
@@ -252,16 +224,20 @@ export class StatisticsExchange implements OtherMonitors {
    *
    * @param isTrusted false closes the connection afterwards, because it may lead to the wrong server
    */
-  async #transfer(source: Source, url: string, isTrusted: boolean): Promise<void> {
+  async #transfer(
+    link: Link,
+    source: Source,
+    url: string,
+    closed: AbortSignal,
+    isTrusted: boolean,
+  ): Promise<void> {
     const { statistics, observed, links } = this.#options;
-    const { options, transfers, closed } = source;
+    const [options, { transfers }] = [this.#polls, source];
     const transfer = { startMs: monotonicNow(), dataMs: 0 };
-    source.waitingSinceMs ??= transfer.startMs;
     let bytes = 0;
     let receivedMs = 0;
     const onChunk = (length: number): void => {
       transfer.dataMs = monotonicNow();
-      source.waitingSinceMs = null;
       transfers.add(transfer);
       receivedMs ||= transfer.dataMs;
       bytes += length;
@@ -275,17 +251,17 @@ export class StatisticsExchange implements OtherMonitors {
     const named = (report: CacheReport): CacheReport => (site === null ? report : { ...report, from: site });
     const record = (line: string): void => {
       const entry = reader.read(line, receivedMs);
-      if (entry === null) return;
+      if (entry === null || !this.#isOn) return;
       // An older monitor reports its failed polls even if it has only lost its path, or never had one.
       const isLost = ({ cache, isReporting }: CacheReport): boolean =>
         !isReporting && observed.restsOnAnswer(cache) && statistics.report(cache) !== null;
       if ('sum' in entry ? entry.reports.every(isLost) : isLost(entry)) return;
-      const dueMs = receivedMs - this.#renewalMs(options);
+      const dueMs = receivedMs - this.#renewalMs;
       if ('sum' in entry)
         statistics.receiveSum({ ...entry, reports: entry.reports.map(named) }, dueMs, Date.now());
       else statistics.receive(named(entry), Date.now());
     };
-    const lines = links.client.lines(url.endsWith(OF_GROUP) ? url + this.#relayQuery() : url, closed.signal, {
+    const lines = links.client.lines(url + this.#relayQuery(link), closed, {
       timeoutMs: MAX_SILENCE_MS,
       keepAlive: options.keepAlive && isTrusted,
       onChunk,
@@ -303,18 +279,10 @@ export class StatisticsExchange implements OtherMonitors {
     source.nextMs = transfer.startMs + pauseMs;
   }
 
-  /** Asks for the cachegroups of the groups that this monitor hears only through others. Normally it is empty. */
-  #relayQuery(): string {
-    const failing = [...this.#loop.states.values()].filter(
-      ({ waitingSinceMs, options }) =>
-        waitingSinceMs !== null && monotonicNow() - waitingSinceMs > options.timeoutMs,
-    );
-    const cachegroups =
-      failing.length === 0
-        ? []
-        : this.#options.observed.polledBy(
-            failing.flatMap(({ target }) => (target.kind === 'member' ? [] : target.group)),
-          );
+  /** Asks for the cachegroups of the groups whose reports a link passes on. Normally it is empty. */
+  #relayQuery({ kind, relay }: Link): string {
+    const groups = kind === 'member' ? [] : relay.filter((group) => group !== this.#document?.group);
+    const cachegroups = groups.length === 0 ? [] : this.#options.observed.polledBy(groups);
     return cachegroups.length === 0
       ? ''
       : `&relay=${encodeURIComponent(cachegroups.slice(0, MAX_RELAYED).join())}`;

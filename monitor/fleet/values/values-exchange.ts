@@ -44,9 +44,11 @@ interface Known {
 export interface ValuesExchangeOptions {
   readonly self: string;
   readonly links: Links;
-  readonly states: Pick<CacheStates, 'sorted' | 'polledLocally'>;
   readonly verdicts: { readonly known: Known; readonly views: Pick<Decider['views'], 'get'> };
-  readonly extraPolls: Pick<ExtraPolls, 'withOpinions' | 'opinionsOf'>;
+  readonly parts: {
+    readonly states: Pick<CacheStates, 'sorted' | 'polledLocally'>;
+    readonly extraPolls: Pick<ExtraPolls, 'withOpinions' | 'opinionsOf'>;
+  };
   /** The monotonic clock. */
   readonly now: () => number;
 }
@@ -161,7 +163,7 @@ export class ValuesExchange {
 
   /** About the time in which the values of all caches that others poll are replaced, while clients read them. */
   get othersIntervalMs(): number {
-    const { sorted, polledLocally } = this.#options.states;
+    const { sorted, polledLocally } = this.#options.parts.states;
     return INTERVAL_MS_PER_CACHE * (sorted.length - polledLocally.length);
   }
 
@@ -172,12 +174,12 @@ export class ValuesExchange {
 
   /** Returns the values of a monitor that reaches a cache: from another one's polls, or else from second opinions. */
   substituteOf(cache: CacheName): Substitute | null {
-    const { self, extraPolls, verdicts } = this.#options;
+    const { self, parts, verdicts } = this.#options;
     if (!verdicts.known.caches.isAnswering(cache)) return null;
     const polled = this.#received.current(cache, this.#oldestMs);
     if (polled !== null && isAnswered(polled.values))
       return { values: polled.values, monitor: polled.origin.monitor };
-    const polls = extraPolls.opinionsOf(cache);
+    const polls = parts.extraPolls.opinionsOf(cache);
     if (polls !== null) return { values: ownValues({ polls }), monitor: self };
     const opinion = this.#fromDeputies.current(cache, this.#oldestMs);
     return opinion && { values: opinion.values, monitor: opinion.origin.monitor };
@@ -219,7 +221,8 @@ export class ValuesExchange {
   write({ values, layout }: ReportRequest, groups: ReadonlySet<string>): ReportedValues | undefined {
     const { self } = this;
     if (values === undefined || self === null) return undefined;
-    const { states, verdicts, extraPolls, links, now } = this.#options;
+    const { parts, verdicts, links, now } = this.#options;
+    const { states, extraPolls } = parts;
     const { caches } = verdicts.known;
     if (values === 'watched') this.#watchLinks(links.all.filter(({ group }) => groups.has(group)));
     const isWanted = (poller: Poller): boolean => groups.has(this.groupOf(poller));
@@ -264,7 +267,10 @@ export class ValuesExchange {
   }
 
   get #intervalMs(): number {
-    return Math.max(this.#shortestIntervalMs, INTERVAL_MS_PER_CACHE * this.#options.states.sorted.length);
+    return Math.max(
+      this.#shortestIntervalMs,
+      INTERVAL_MS_PER_CACHE * this.#options.parts.states.sorted.length,
+    );
   }
 
   get #idleIntervalMs(): number {

@@ -19,10 +19,7 @@ export interface CauseRecorderOptions {
   readonly add: (change: NewChange) => void;
   readonly recorded?: RecordedChanges;
   /** Null in legacy mode. */
-  readonly distributed: Pick<
-    DistributedMode,
-    'ownership' | 'reports' | 'silenceMs' | 'hasAskedGroups'
-  > | null;
+  readonly distributed: Pick<DistributedMode, 'ownership' | 'reports' | 'silenceMs' | 'peering'> | null;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -80,7 +77,7 @@ export class CauseRecorder implements ReportCauses {
       };
       this.#pollings = whoPolls({ ...input, silenceMs: (group) => distributed.silenceMs(group) }, before);
       // Until then, a newer assignment only corrects the state found at the start.
-      if (distributed.hasAskedGroups)
+      if (distributed.peering.hasAsked)
         for (const move of movesBetween(before, this.#pollings, nowMs)) add(move);
     });
   }

@@ -8,16 +8,16 @@ import { RouterActivity } from '../router-activity.ts';
  */
 export class MonitorNews {
   readonly routers: RouterActivity;
-  readonly #starts: () => MonitorStarts;
+  readonly #starts: MonitorStarts;
 
-  constructor(self: () => string, starts: () => MonitorStarts) {
+  constructor(self: () => string, starts: MonitorStarts) {
     this.routers = new RouterActivity(self);
     this.#starts = starts;
   }
 
   /** Returns a line of JSON, or null if there is no news. */
   write(): string | null {
-    const [router, stops] = [this.routers.row(monotonicNow()), this.#starts().stopRows(Date.now())];
+    const [router, stops] = [this.routers.row(monotonicNow()), this.#starts.stopRows(Date.now())];
     return router === null && stops.length === 0 ? null : JSON.stringify({ router, stops });
   }
 
@@ -25,6 +25,6 @@ export class MonitorNews {
   readonly read = (news: unknown): void => {
     const { router, stops } = Object(news);
     this.routers.receive(router, monotonicNow());
-    this.#starts().receiveStops(stops, Date.now());
+    this.#starts.receiveStops(stops, Date.now());
   };
 }

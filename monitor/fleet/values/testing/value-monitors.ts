@@ -98,21 +98,23 @@ export class ValueMonitors {
       self,
       links,
       now: () => this.nowMs,
-      states: {
-        sorted: [...states.values()],
-        get polledLocally() {
-          return [...states.values()].filter(isPolledLocally);
-        },
-      },
       verdicts: {
         known: { pace: USUAL_PACE, caches: { layout, isAnswering, get: (cache) => observed.get(cache) } },
         views: { get: (cache) => states.get(cache) as unknown as CacheView },
       },
-      extraPolls: {
-        withOpinions: caches,
-        opinionsOf: (cache) => {
-          const values = this.opinions.get(`${self} ${cache}`);
-          return values === undefined ? null : stateOf(cache, values).polls;
+      parts: {
+        states: {
+          sorted: [...states.values()],
+          get polledLocally() {
+            return [...states.values()].filter(isPolledLocally);
+          },
+        },
+        extraPolls: {
+          withOpinions: caches,
+          opinionsOf: (cache) => {
+            const values = this.opinions.get(`${self} ${cache}`);
+            return values === undefined ? null : stateOf(cache, values).polls;
+          },
         },
       },
     });

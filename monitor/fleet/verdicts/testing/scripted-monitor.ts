@@ -14,7 +14,7 @@ import type { Actors } from '../../verdict-loop.ts';
 import type { Effect } from '../messages.ts';
 import { REPLIES, type Request, type Script } from './script.ts';
 
-export type Gossip = Pick<Actors['groups'], 'pollEarly'> & { readonly notifyPeers: () => void };
+export type Gossip = Pick<Actors['peering'], 'pollEarly'> & { readonly notifyPeers: () => void };
 
 const ignore = (): void => {};
 
@@ -44,18 +44,26 @@ export class ScriptedMonitor {
     this.#machine = new RecordedMachine(name);
     const { stalls } = this;
     const actors: Actors = {
-      groups: { pollEarly: gossip.pollEarly, hasAsked: true },
-      polling: {
-        pollSoon: (cache, family) => script.after(1, () => this.does.poll && this.poll(cache, family)),
+      peering: { pollEarly: gossip.pollEarly, hasAsked: true },
+      parts: {
+        polling: {
+          pollSoon: (cache, family) => script.after(1, () => this.does.poll && this.poll(cache, family)),
+        },
+        extraPolls: { send: (...request) => this.#sendExtra(...request) },
       },
-      extraPolls: { send: (...request) => this.#sendExtra(...request) },
       log: { warning: ignore, info: ignore },
       redistribute: ignore,
-      onFault: assert.ifError,
     };
     const now = (): number => script.nowMs;
     const { notifyPeers } = gossip;
-    const loop = { machine: this.#machine, isShared: true, stalls, findActors: () => actors, notifyPeers };
+    const loop = {
+      machine: this.#machine,
+      isShared: true,
+      stalls,
+      actors,
+      onFault: assert.ifError,
+      notifyPeers,
+    };
     const states = new TestStates({ ...loop, now, wallNow: now });
     const verdicts = states.decider as OpenVerdicts;
     this.states = states;
@@ -129,7 +137,9 @@ export class ScriptedMonitor {
   }
 
   #sendExtra(
-    ...[{ cache, family, isProbe, isKnownDead, onRetry }, done]: Parameters<Actors['extraPolls']['send']>
+    ...[{ cache, family, isProbe, isKnownDead, onRetry }, done]: Parameters<
+      Actors['parts']['extraPolls']['send']
+    >
   ): void {
     const { monitored } = this.states.get(cache) ?? assert.fail();
     this.#send(

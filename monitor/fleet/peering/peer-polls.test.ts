@@ -8,8 +8,10 @@ import { allowFarAddresses } from '../../../common/http/connections.ts';
 import { monitorName } from '../../../common/ids.ts';
 import { resolveNameTo, slowServer } from '../../../common/testing/slow-server.ts';
 import { until } from '../../../common/testing/waiting.ts';
+import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { makeCertificates } from '../../testing/certificates.ts';
 import { failed } from '../../testing/fetching.ts';
+import { linksOf, pollerOf } from '../../testing/links.ts';
 import {
   freePort,
   httpServer,
@@ -20,7 +22,8 @@ import {
 } from '../../testing/servers.ts';
 import type { Listen } from '../links/change-listener.ts';
 import type { PeerTarget } from '../links/peer-targets.ts';
-import { PeerPoller, type PeerPollOptions, type PeerResult } from './peer-poller.ts';
+import type { LinkResult } from './link-poller.ts';
+import type { PeerPollOptions } from './peer-connection.ts';
 
 const pollOptions = (changes: Partial<PeerPollOptions> = {}): PeerPollOptions => ({
   intervalMs: 25,
@@ -33,15 +36,24 @@ const pollOptions = (changes: Partial<PeerPollOptions> = {}): PeerPollOptions =>
 
 const at = (name: string, { port }: Pick<RunningServer, 'port'>, host = '127.0.0.1'): PeerTarget => ({
   peer: monitorName(name),
-  url: `http://${host}:${port}/publish/CrStates?raw`,
+  url: `http://${host}:${port}`,
 });
 
-/** Creates a poller that records its results and stops after the test. */
-function pollerOf(t: TestContext, listen: Listen = () => ({ close() {} })) {
-  const results: PeerResult[] = [];
-  const onResult = (result: PeerResult): void => void results.push(result);
-  const poller = new PeerPoller({ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-a', onResult, listen });
-  t.after(() => poller.stop());
+/** Creates a poller that records the results that count, and stops after the test. */
+function peerPollerOf(t: TestContext, listen: Listen = () => ({ close() {} })) {
+  const results: LinkResult[] = [];
+  const links = linksOf(t);
+  const linkPoller = pollerOf(t, links, {
+    listen,
+    receive: (result) => result.isRetried || results.push(result) > 0,
+  });
+  const poller = {
+    apply(peers: readonly PeerTarget[], options: PeerPollOptions): void {
+      links.applyPeers(peers);
+      linkPoller.apply(options);
+    },
+    stop: () => linkPoller.stop(),
+  };
   const more = async (count: number): Promise<void> => {
     const wanted = results.length + count;
     await until(`${count} more results`, () => results.length >= wanted);
@@ -49,8 +61,12 @@ function pollerOf(t: TestContext, listen: Listen = () => ({ close() {} })) {
   return { poller, results, more };
 }
 
-const textOf = ({ outcome }: PeerResult): string =>
-  outcome.kind === 'answer' ? outcome.body.toString() : outcome.failure.text;
+const textOf = ({ outcome }: LinkResult): string =>
+  outcome.kind === 'failure'
+    ? outcome.failure.text
+    : 'body' in outcome
+      ? outcome.body.toString()
+      : assert.fail();
 
 describe('polling peers', { concurrency: true }, () => {
   it('sends the request of the Go monitor once per interval, over a kept-alive connection', async (t) => {
@@ -60,9 +76,9 @@ describe('polling peers', { concurrency: true }, () => {
       seen.add([url, host, accept, userAgent, encoding].join(' '));
       response.end('{}');
     });
-    const { poller, results } = pollerOf(t);
+    const { poller, results } = peerPollerOf(t);
     poller.apply([at('tm-b', server), at('tm-c', server)], pollOptions());
-    const polls = (name: string): number => results.filter(({ target }) => target.peer === name).length;
+    const polls = (name: string): number => results.filter(({ member }) => member === name).length;
     await until('each is polled repeatedly', () => polls('tm-b') >= 4 && polls('tm-c') >= 4);
     assert.deepEqual(
       [...seen],
@@ -75,7 +91,7 @@ describe('polling peers', { concurrency: true }, () => {
     const server = await httpServer(t, (_request, response) => response.end('{}'));
     const listeners = new Map<string, () => void>();
     let closed = 0;
-    const { poller, results, more } = pollerOf(t, (url, onChange) => {
+    const { poller, results, more } = peerPollerOf(t, (url, onChange) => {
       listeners.set(url, onChange);
       return { close: () => closed++ };
     });
@@ -84,7 +100,7 @@ describe('polling peers', { concurrency: true }, () => {
     listeners.get(second.url)?.();
     await more(1);
     assert.deepEqual(
-      results.map(({ target }) => target.peer),
+      results.map(({ member }) => member),
       ['tm-c'],
     );
     poller.stop();
@@ -93,13 +109,13 @@ describe('polling peers', { concurrency: true }, () => {
 
   it('does not disturb peers that stay, and drops those that are removed', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end('{}'));
-    const { poller, results, more } = pollerOf(t);
+    const { poller, results, more } = peerPollerOf(t);
     poller.apply([at('tm-b', server), at('tm-c', server)], pollOptions());
     await more(4);
     poller.apply([at('tm-b', server)], pollOptions());
     results.length = 0;
     await more(4);
-    assert.ok(results.every(({ target }) => target.peer === 'tm-b'));
+    assert.ok(results.every(({ member }) => member === 'tm-b'));
     assert.equal(server.connections(), 2);
     await until('the other connection is closed', () => server.open() === 1);
   });
@@ -112,12 +128,12 @@ describe('polling peers', { concurrency: true }, () => {
     allowFarAddresses();
     t.after(() => setDefaultAutoSelectFamilyAttemptTimeout(before));
     assert.ok(getDefaultAutoSelectFamilyAttemptTimeout() < 2000 / 2, 'less than half of the usual timeout');
-    const { poller, results, more } = pollerOf(t);
+    const { poller, results, more } = peerPollerOf(t);
     poller.apply([at('tm-far', server, 'tm-far.test')], pollOptions());
     await more(1);
-    const [{ durationMs, outcome }] = results as [PeerResult];
+    const [{ durationMs, outcome }] = results as [LinkResult];
     assert.ok(durationMs > 700, `given up after ${durationMs} ms`);
-    assert.deepEqual(failed(outcome), {
+    assert.deepEqual(failed(outcome as FetchOutcome), {
       class: 'timeout',
       text: `Get "http://tm-far.test:${server.port}/publish/CrStates?raw": dial tcp: connect ETIMEDOUT 127.0.0.2:${server.port}, connect ECONNREFUSED 127.0.0.3:${server.port}`,
     });
@@ -134,7 +150,7 @@ describe('polling peers', { concurrency: true }, () => {
         else socket.end('HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}');
       }),
     );
-    const { poller, results, more } = pollerOf(t);
+    const { poller, results, more } = peerPollerOf(t);
     poller.apply([at('tm-b', server)], pollOptions());
     await more(9);
     assert.deepEqual(new Set(results.map(textOf)), new Set(['{}']));
@@ -149,7 +165,7 @@ describe('polling peers', { concurrency: true }, () => {
       server.close();
     });
     await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
-    const { poller, results, more } = pollerOf(t);
+    const { poller, results, more } = peerPollerOf(t);
     poller.apply([at('tm-b', { port })], pollOptions());
     await more(3);
     assert.deepEqual(
@@ -167,7 +183,7 @@ describe('polling peers', { concurrency: true }, () => {
       response.statusCode = isDead ? 503 : 200;
       response.end('{}');
     });
-    const { poller, results, more } = pollerOf(t);
+    const { poller, results, more } = peerPollerOf(t);
     poller.apply([at('tm-b', server)], pollOptions());
     await more(2);
     isDead = true;
@@ -176,12 +192,12 @@ describe('polling peers', { concurrency: true }, () => {
     const failures = results.filter(({ outcome }) => outcome.kind === 'failure').length;
     const good = results.length - failures;
     assert.ok(Math.abs(requests - (good + failures + 1)) <= 1, `${requests} requests, ${failures} failures`);
-    assert.equal(textOf(results.at(-1) as PeerResult), 'bad HTTP status: 503');
+    assert.equal(textOf(results.at(-1) as LinkResult), 'bad HTTP status: 503');
   });
 
   it('times out if a peer hangs', async (t) => {
     const server = await httpServer(t, () => {});
-    const { poller, results, more } = pollerOf(t);
+    const { poller, results, more } = peerPollerOf(t);
     poller.apply([at('tm-b', server)], pollOptions({ timeoutMs: 50 }));
     await more(1);
     const [first] = results;
@@ -211,7 +227,7 @@ describe('a peer that serves HTTPS', () => {
       redirects++;
       response.writeHead(301, { Location: `https://localhost:${portOf(secure)}${url}` }).end();
     });
-    const { poller, results, more } = pollerOf(t);
+    const { poller, results, more } = peerPollerOf(t);
     poller.apply([at('tm-b', plain, 'localhost')], pollOptions());
     await more(4);
     assert.deepEqual(new Set(results.map(textOf)), new Set(['secure']));
@@ -229,7 +245,7 @@ describe('a peer that serves HTTPS', () => {
     const server = await httpServer(t, (_request, response) =>
       response.writeHead(302, { Location: leadsTo }).end(),
     );
-    const { poller, results, more } = pollerOf(t);
+    const { poller, results, more } = peerPollerOf(t);
     for (leadsTo of ['https://elsewhere.cdn.test/', `http://127.0.0.1:${server.port}/x`, '/x', '::']) {
       poller.apply([at('tm-b', server)], pollOptions());
       results.length = 0;

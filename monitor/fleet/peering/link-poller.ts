@@ -5,44 +5,64 @@ import { PollLoop } from '../../poll/poll-loop.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../links/change-listener.ts';
 import type { Link, Links, Member } from '../links/links.ts';
 import type { Pace } from '../verdicts/pace.ts';
-import { PeerConnection, type PeerPollOptions } from './peer-poller.ts';
+import { PeerConnection, type PeerPollOptions } from './peer-connection.ts';
 import type { ReportOutcome } from './report-client.ts';
 
-/** The result of one request to a member of another group. */
-export interface GroupResult {
-  readonly group: GroupName;
+/** The result of one request for a report or for verdicts. */
+export interface LinkResult {
+  readonly link: Link;
   readonly member: MonitorName;
+  /** The URL of the member's verdicts. */
   readonly url: string;
   /** Wall-clock time, in ms since the epoch. */
   readonly endMs: number;
   readonly durationMs: number;
-  /** Null for a member of the own group that has no reports. */
-  readonly outcome: FetchOutcome | ReportOutcome | null;
+  readonly outcome: FetchOutcome | ReportOutcome;
+  /** True for a failure after which the same member is asked again immediately. */
+  readonly isRetried: boolean;
 }
 
-export interface GroupPollerOptions {
+/** The requests that verdicts depend on. They turn the members of each link, and show which of them answer. */
+export interface VerdictTopic {
+  /** Shifts the schedule, so that two monitors use a link at different times. */
+  readonly seed: string;
+  readonly pace: Pace;
+  /** If given, a member is polled early after its notification of a change. */
+  readonly listen?: Listen | undefined;
+  /** If given, members are asked for a report, and only those without the route for verdicts. Never rejects. */
+  readonly fetchReport?:
+    | ((link: Link, member: Member, isEarly: boolean) => Promise<ReportOutcome>)
+    | undefined;
+  verdictsPath(link: Link, member: MonitorName): string;
+  /** Gives the roster the result, if there is one. Returns false if the answer cannot be used. */
+  receive(result: LinkResult): boolean;
+}
+
+/** Anything else that monitors ask each other for regularly. It never delays a request for verdicts. */
+export interface Topic {
+  /** Returns the members to ask now, in turn. It is called once per interval, and by `pollNow`. */
+  due(link: Link): readonly Member[];
+  /** Resolves to true if the member has answered for the rest of them. `closed` aborts with the link. */
+  ask(link: Link, member: Member, closed: AbortSignal): Promise<boolean>;
+}
+
+export interface LinkPollerOptions {
   readonly userAgent: string;
   readonly links: Links;
-  /** Returns the path at which a member without reports has the verdicts of its group. */
-  readonly verdictsPath: (member: MonitorName) => string;
-  /** Shifts the schedule, so that two monitors poll a group at different times. */
-  readonly seed: string;
-  readonly pace: () => Pace;
-  /** It has to give the roster the result. */
-  readonly onResult: (result: GroupResult) => void;
-  /** If given, a member is polled early after its notification of a change. */
-  readonly listen?: Listen;
-  /** If given, members are asked for a report, and only those without the route for verdicts. Never rejects. */
-  readonly fetchReport?: (link: Link, member: Member, isEarly: boolean) => Promise<ReportOutcome>;
+  /** Called with internal errors. */
+  readonly onFault: (error: unknown) => void;
 }
 
-interface PolledGroup {
+interface PolledLink {
   target: Link;
   readonly options: PeerPollOptions;
   /** One per member and view of CrStates. */
   readonly connections: Map<string, PeerConnection>;
   readonly early: EarlyPolls;
-  /** This monitor listens to one member, which notifies it for the whole group. */
+  /** The members that are being asked for each other topic. */
+  readonly asked: Map<Topic, Set<Member>>;
+  readonly closed: AbortController;
+  /** This monitor listens to one member, which notifies it for the whole link. */
   stream: { readonly member: Member; readonly listener: ReturnType<Listen> | undefined } | null;
   /** True if the stream has shown a change that no poll has fetched yet. */
   hasNews: boolean;
@@ -50,7 +70,7 @@ interface PolledGroup {
   earlyMs: number;
   /** True if the last tick found every member busy. An early poll, which gets only changes, must not replace it. */
   isTickDue: boolean;
-  isClosed: boolean;
+  hasLastPollSucceeded: boolean;
 }
 
 /** Early reports have only the changes, so they can follow each other more closely than whole CrStates. */
@@ -68,26 +88,45 @@ const ACTIVE_MS = 3000;
 /** A group of n members uses each connection once in n intervals. Few groups have more than ten. */
 const MAX_IDLE_INTERVALS = 20;
 
-/** Polls one member of each other group per interval, round-robin. If that member fails, it polls another one. */
-export class GroupPoller {
-  readonly #options: GroupPollerOptions;
-  readonly #loop = new PollLoop<Link, PeerPollOptions, PolledGroup>({
+/**
+ * Schedules all regular requests to other monitors. It polls one member of each link per interval, round-robin. If that
+ * member fails, it polls another one. A peer or a member of the own group is asked a second time instead, so that a
+ * single failed poll never removes the verdict that keeps a cache up.
+ */
+export class LinkPoller {
+  readonly #options: LinkPollerOptions;
+  readonly #verdicts: VerdictTopic;
+  readonly #topics: Topic[] = [];
+  readonly #loop = new PollLoop<Link, PeerPollOptions, PolledLink>({
     nameOf: ({ name }) => name,
     isSame: (a, b) => a === b,
     open: (link, options) => this.#open(link, options),
-    close: (polled) => {
-      polled.isClosed = true;
-      polled.early.close();
-      polled.stream?.listener?.close();
-      for (const connection of polled.connections.values()) connection.close();
-      for (const { name } of polled.target.members) polled.target.rotation.end(name);
+    close: ({ closed, early, stream, connections, target }) => {
+      closed.abort();
+      early.close();
+      stream?.listener?.close();
+      for (const connection of connections.values()) connection.close();
+      for (const { name } of target.members) target.rotation.end(name);
     },
-    onTick: (polled) => this.#tick(polled),
-    scheduleOptions: () => ({ seed: this.#options.seed }),
+    onTick: (polled) => {
+      this.#tick(polled);
+      for (const topic of this.#topics) this.#follow(polled, topic).catch(this.#options.onFault);
+    },
+    scheduleOptions: () => ({ seed: this.#verdicts.seed }),
   });
 
-  constructor(options: GroupPollerOptions) {
+  constructor(options: LinkPollerOptions, verdicts: VerdictTopic) {
     this.#options = options;
+    this.#verdicts = verdicts;
+  }
+
+  add(topic: Topic): void {
+    this.#topics.push(topic);
+  }
+
+  /** Sends the requests of a topic that are due, without waiting for the next interval. */
+  pollNow(topic: Topic): void {
+    for (const polled of this.#loop.states.values()) this.#follow(polled, topic).catch(this.#options.onFault);
   }
 
   /** Polls the current links from now on. Unchanged ones keep their connections and their slots. */
@@ -103,19 +142,12 @@ export class GroupPoller {
 
   /** By how much the pause between early polls is prolonged, because many groups have news or CPU is short. */
   get newsDelayMs(): number {
+    if (this.#verdicts.fetchReport === undefined) return 0;
     const sinceMs = performance.now() - ACTIVE_MS;
     let active = 0;
     for (const { earlyMs } of this.#loop.states.values()) if (earlyMs > sinceMs) active++;
     const crowdedMs = Math.min((active - MANY_GROUPS.count) * MANY_GROUPS.delayMs, MANY_GROUPS.maxDelayMs);
-    return Math.max(
-      crowdedMs,
-      this.#options.pace().longer(EARLY_REPORT_SPACING_MS) - EARLY_REPORT_SPACING_MS,
-    );
-  }
-
-  /** Makes the next poll of a member use a new connection. Call it after an answer that cannot be used. */
-  reconnect(group: GroupName, url: string): void {
-    this.#loop.states.get(group)?.connections.get(url)?.reconnect();
+    return Math.max(crowdedMs, this.#verdicts.pace.longer(EARLY_REPORT_SPACING_MS) - EARLY_REPORT_SPACING_MS);
   }
 
   stop(): void {
@@ -123,14 +155,15 @@ export class GroupPoller {
   }
 
   #sendsReports({ url }: Member): boolean {
-    return !this.#options.links.missing.has(url, OBSERVATIONS_ROUTE);
+    const { missing } = this.#options.links;
+    return this.#verdicts.fetchReport !== undefined && !missing.has(url, OBSERVATIONS_ROUTE);
   }
 
   #sendsOnlyReports({ members }: Link): boolean {
     return members.every((member) => this.#sendsReports(member));
   }
 
-  #open(target: Link, options: PeerPollOptions): PolledGroup {
+  #open(target: Link, options: PeerPollOptions): PolledLink {
     const spacingMs = (): number => {
       const wholeMs = earlySpacingMs(options.intervalMs, this.#loop.states.size);
       const hasReports = this.#sendsOnlyReports(target);
@@ -145,16 +178,18 @@ export class GroupPoller {
       this.#poll(polled, member, true);
       return true;
     });
-    const polled: PolledGroup = {
+    const polled: PolledLink = {
       target,
       options,
       early,
       connections: new Map(),
+      asked: new Map(),
+      closed: new AbortController(),
       stream: null,
       hasNews: false,
       earlyMs: Number.NEGATIVE_INFINITY,
       isTickDue: false,
-      isClosed: false,
+      hasLastPollSucceeded: false,
     };
     const [first] = target.inTurn;
     if (first !== undefined) this.#listen(polled, first);
@@ -163,49 +198,53 @@ export class GroupPoller {
 
   /** If CPU is short, a second request to a group would only add to the work that delays the first. */
   #mustWait({ rotation }: Link): boolean {
-    return rotation.isBusy && this.#options.pace().isShortOfCpu;
+    return rotation.isBusy && this.#verdicts.pace.isShortOfCpu;
   }
 
-  #tick(polled: PolledGroup): void {
+  #tick(polled: PolledLink): void {
     const members = this.#mustWait(polled.target) ? [] : polled.target.rotation.next();
     polled.isTickDue = members.length === 0;
     for (const member of members) this.#poll(polled, member, false);
   }
 
-  #listen(polled: PolledGroup, member: Member): void {
+  #listen(polled: PolledLink, member: Member): void {
     const onChange = (): void => {
       polled.hasNews = true;
       this.#fetchNews(polled);
     };
     polled.stream?.listener?.close();
-    polled.stream = { member, listener: this.#options.listen?.(member.url, onChange) };
+    polled.stream = { member, listener: this.#verdicts.listen?.(member.url, onChange) };
   }
 
-  #fetchNews({ early, target }: PolledGroup): void {
+  #fetchNews({ early, target }: PolledLink): void {
     early.request(this.#sendsOnlyReports(target) && this.newsDelayMs <= 0 ? NEWS_BURST : 1);
   }
 
-  #isBetterToListenTo({ stream }: PolledGroup, member: Member): boolean {
+  #isBetterToListenTo({ stream }: PolledLink, member: Member): boolean {
     return stream === null || (!this.#sendsReports(stream.member) && this.#sendsReports(member));
   }
 
-  #poll(polled: PolledGroup, memberName: MonitorName, isEarly: boolean): void {
-    const { group, members, rotation } = polled.target;
+  #poll(polled: PolledLink, memberName: MonitorName, isEarly: boolean): void {
+    const { target: link, closed } = polled;
+    const { kind, members, rotation } = link;
     const member = members.find(({ name }) => name === memberName);
-    if (member === undefined || polled.isClosed) return;
+    if (member === undefined || closed.signal.aborted) return;
     const startMs = performance.now();
-    const url = member.url + this.#options.verdictsPath(member.name);
+    const url = member.url + this.#verdicts.verdictsPath(link, member.name);
     this.#fetch(polled, member, url, isEarly, (outcome) => {
-      if (polled.isClosed) return;
+      if (closed.signal.aborted) return;
       const isListening = rotation.isAnswering(polled.stream?.member.name ?? member.name);
-      rotation.end(member.name);
+      const hasFailed = outcome.kind === 'failure';
+      const isRetried = hasFailed && polled.hasLastPollSucceeded && (kind === 'peer' || kind === 'member');
+      polled.hasLastPollSucceeded = !hasFailed;
+      if (!isRetried) rotation.end(member.name);
       const times = { endMs: Date.now(), durationMs: performance.now() - startMs };
-      this.#options.onResult({ group, url, outcome, member: member.name, ...times });
+      this.#receive(polled, { link, url, outcome, isRetried, member: member.name, ...times });
       // The result may have led to a new plan.
-      if (polled.isClosed) return;
-      const substitute = rotation.afterResult(member.name);
-      if (substitute !== null) this.#poll(polled, substitute, isEarly);
-      if (!rotation.isAnswering(member.name)) return;
+      if (closed.signal.aborted) return;
+      const next = isRetried ? member.name : rotation.afterResult(member.name);
+      if (next !== null) this.#poll(polled, next, isEarly);
+      if (isRetried || !rotation.isAnswering(member.name)) return;
       // After an outage the listener may be waiting to reconnect, or on a dead connection.
       if (!isListening || this.#isBetterToListenTo(polled, member)) this.#listen(polled, member);
       if (isEarly && polled.isTickDue) this.#tick(polled);
@@ -213,20 +252,29 @@ export class GroupPoller {
     });
   }
 
+  #receive({ connections }: PolledLink, result: LinkResult): void {
+    try {
+      // The connection may lead to the wrong server.
+      if (!this.#verdicts.receive(result) && result.outcome.kind === 'answer')
+        connections.get(result.url)?.reconnect();
+    } catch (error) {
+      // One answer must not stop the polls of the others.
+      this.#options.onFault(error);
+    }
+  }
+
   /** Fetches a member's report, or else its verdicts. */
   #fetch(
-    polled: PolledGroup,
+    { target, options, connections, closed }: PolledLink,
     member: Member,
     url: string,
     isEarly: boolean,
-    done: (outcome: GroupResult['outcome']) => void,
+    done: (outcome: LinkResult['outcome']) => void,
   ): void {
-    const { target, options, connections } = polled;
-    const { fetchReport, userAgent, links } = this.#options;
+    const [{ userAgent, links }, { fetchReport }] = [this.#options, this.#verdicts];
     const connect = (): PeerConnection => new PeerConnection(url, userAgent, options, MAX_IDLE_INTERVALS);
     const fetchVerdicts = (): void => {
-      if (target.kind === 'member' || polled.isClosed) done(null);
-      else connections.getOrInsertComputed(url, connect).fetch(done);
+      if (!closed.signal.aborted) connections.getOrInsertComputed(url, connect).fetch(done);
     };
     if (fetchReport === undefined || links.missing.isPaused(member.url, OBSERVATIONS_ROUTE)) {
       fetchVerdicts();
@@ -239,5 +287,15 @@ export class GroupPoller {
       if (!this.#sendsReports(member)) fetchVerdicts();
       else done(outcome);
     });
+  }
+
+  /** Asks the members that are due, until one has answered for all. It skips those that are being asked already. */
+  async #follow({ target, asked, closed }: PolledLink, topic: Topic): Promise<void> {
+    const busy = asked.getOrInsertComputed(topic, () => new Set());
+    for (const member of topic.due(target)) {
+      if (busy.has(member) || closed.signal.aborted) continue;
+      busy.add(member);
+      if (await topic.ask(target, member, closed.signal).finally(() => busy.delete(member))) return;
+    }
   }
 }

@@ -10,7 +10,7 @@ import { onRequest, type RunningServer, tcpServer } from '../../testing/servers.
 import type { Listen } from '../links/change-listener.ts';
 import { Pace } from '../verdicts/pace.ts';
 import { NO_CONFIG } from '../verdicts/verdicts-config.ts';
-import { GroupPoller, type GroupPollerOptions, type GroupResult } from './group-poller.ts';
+import { LinkPoller, type LinkResult, type Topic, type VerdictTopic } from './link-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
 import { queueReport } from './report-queue.ts';
 
@@ -65,20 +65,29 @@ const groupOf = (name: string, members: readonly Member[]): AssignedGroup => ({
 /** A poller that gets its links from `apply`. */
 function linkedPoller(
   t: TestContext,
-  options: Pick<GroupPollerOptions, 'onResult' | 'listen' | 'fetchReport'>,
+  {
+    onResult,
+    ...topic
+  }: Pick<VerdictTopic, 'listen' | 'fetchReport'> & { onResult(result: LinkResult): void },
   stretch = () => 1,
 ) {
   const failures = new Map<string, number>();
   const failuresOf = (name: string): number => failures.get(name) ?? 0;
   const links = linksOf(t, [], failuresOf);
-  const poller = new GroupPoller({
-    ...{ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-1', verdictsPath: () => '/publish/CrStates?local' },
-    ...{ links, ...options, pace: () => new Pace(NO_CONFIG, stretch()) },
-    onResult: (result) => {
-      failures.set(result.member, result.outcome?.kind === 'failure' ? failuresOf(result.member) + 1 : 0);
-      options.onResult(result);
+  const poller = new LinkPoller(
+    { userAgent: 'traffic_monitor/1.2.3', links, onFault: assert.ifError },
+    {
+      ...{ ...topic, seed: 'tm-1', verdictsPath: () => '/publish/CrStates?local' },
+      get pace() {
+        return new Pace(NO_CONFIG, stretch());
+      },
+      receive: (result) => {
+        failures.set(result.member, result.outcome.kind === 'failure' ? failuresOf(result.member) + 1 : 0);
+        onResult(result);
+        return true;
+      },
     },
-  });
+  );
   t.after(() => poller.stop());
   return {
     apply(groups: readonly AssignedGroup[], polling: typeof pollOptions): void {
@@ -86,6 +95,7 @@ function linkedPoller(
       poller.apply(polling);
     },
     pollEarly: () => poller.pollEarly(),
+    add: (topic: Topic) => poller.add(topic),
     isAnswering: (name: string) => failuresOf(name) === 0,
     isOlder: (name: string) => links.missing.has(`${links.urlOf(monitorName(name))}`, OBSERVATIONS_ROUTE),
   };
@@ -93,10 +103,10 @@ function linkedPoller(
 
 function pollerOf(
   t: TestContext,
-  onAnswer: (answer: GroupResult) => void = () => {},
+  onAnswer: (answer: LinkResult) => void = () => {},
   listen: Listen = () => ({ close() {} }),
 ) {
-  const answers: GroupResult[] = [];
+  const answers: LinkResult[] = [];
   const poller = linkedPoller(t, {
     listen,
     onResult: (answer) => {
@@ -115,7 +125,7 @@ describe('the members of another group', () => {
     await until('both have responded three times', () => members.every(({ asked }) => asked >= 3));
     const names = answers.map(({ member }) => member);
     assert.ok(names.every((name, index) => index === 0 || name !== names[index - 1]));
-    assert.deepEqual([...new Set(answers.map(({ group }) => group))], ['apac']);
+    assert.deepEqual([...new Set(answers.map(({ link }) => link.group))], ['apac']);
   });
 
   async function listening(t: TestContext, intervalMs: number) {
@@ -153,7 +163,7 @@ describe('the members of another group', () => {
     const { poller, answers } = pollerOf(t);
     poller.apply([groupOf('apac', members)], pollOptions);
     await until('the other one has answered often', () => members[1].asked >= 10);
-    assert.ok(answers.some(({ outcome }) => outcome?.kind === 'failure'));
+    assert.ok(answers.some(({ outcome }) => outcome.kind === 'failure'));
     assert.ok(members[0].asked < members[1].asked);
     assert.equal(poller.isAnswering(monitorName('apac-0')), false);
     assert.equal(poller.isAnswering(monitorName('apac-1')), true);
@@ -166,7 +176,7 @@ describe('the members of another group', () => {
     poller.apply([groupOf('apac', members)], pollOptions);
     await until('the group is unreachable', () => members.every(({ name }) => !poller.isAnswering(name)));
     members[1].isHealthy = true;
-    await until('it answers', () => answers.at(-1)?.outcome?.kind === 'answer');
+    await until('it answers', () => answers.at(-1)?.outcome.kind === 'answer');
     assert.equal(answers.at(-1)?.member, 'apac-1');
   });
 
@@ -187,12 +197,12 @@ describe('the members of another group', () => {
     const members = [await memberOf(t, 'apac-0'), await memberOf(t, 'apac-1')];
     for (const member of members) member.isHealthy = false;
     const other = await memberOf(t, 'amer-0');
-    const { poller, answers } = pollerOf(t, ({ group }) => {
+    const { poller, answers } = pollerOf(t, ({ link: { group } }) => {
       if (group === 'apac') poller.apply([groupOf('amer', [other])], pollOptions);
     });
     poller.apply([groupOf('apac', members)], pollOptions);
     await until('the other group is polled', () => other.asked > 2);
-    assert.equal(answers.filter(({ group }) => group === 'apac').length, 1);
+    assert.equal(answers.filter(({ link }) => link.group === 'apac').length, 1);
     assert.equal(
       members.reduce((sum, { asked }) => sum + asked, 0),
       1,
@@ -283,8 +293,8 @@ describe('a member that lacks the route for reports', () => {
     t.mock.method(performance, 'now', () => now() + clock.nowMs);
     const refusal = { kind: 'failure', failure: badStatus(404), isUnknownRoute: true } as const;
     const fetchReport = t.mock.fn(async (): Promise<ReportOutcome> => refusal);
-    const results: GroupResult[] = [];
-    const onResult = (result: GroupResult): unknown => results.push(result);
+    const results: LinkResult[] = [];
+    const onResult = (result: LinkResult): unknown => results.push(result);
     const poller = linkedPoller(t, { fetchReport, onResult });
     poller.apply([groupOf(isOwn ? 'own' : 'apac', [member])], pollOptions);
     await until('it counts as older', () => poller.isOlder(monitorName('apac-0')));
@@ -294,7 +304,7 @@ describe('a member that lacks the route for reports', () => {
   it('is polled for its verdicts until it has been upgraded', async (t) => {
     const { clock, fetchReport, results, poller } = await pollOlder(t, false);
     await until('it has answered', () => results.length > 0);
-    assert.equal(results[0]?.outcome?.kind, 'answer');
+    assert.equal(results[0]?.outcome.kind, 'answer');
     fetchReport.mock.mockImplementation(async () => ({
       kind: 'report',
       report,
@@ -303,14 +313,34 @@ describe('a member that lacks the route for reports', () => {
       arrivedMs: 0,
     }));
     clock.nowMs += 15_000;
-    await until('it sends reports', () => results.at(-1)?.outcome?.kind === 'report');
+    await until('it sends reports', () => results.at(-1)?.outcome.kind === 'report');
     assert.equal(poller.isOlder(monitorName('apac-0')), false);
   });
 
-  it("is not polled for its verdicts if it is in this monitor's group", async (t) => {
-    const { member, clock, fetchReport, results } = await pollOlder(t, true);
+  it("is polled for its verdicts if it is in this monitor's group too", async (t) => {
+    const { clock, fetchReport, results } = await pollOlder(t, true);
     clock.nowMs += 15_000;
     await until('it is asked again', () => fetchReport.mock.callCount() > 1);
-    assert.deepEqual([member.asked, results.flatMap(({ outcome }) => outcome ?? [])], [0, []]);
+    assert.deepEqual(new Set(results.map(({ outcome }) => outcome.kind)), new Set(['answer']));
   });
+});
+
+it('another topic asks the members in turn until one answers, and none twice at once', async (t) => {
+  const members = await Promise.all(['hangs', 'fails', 'answers', 'spare'].map((name) => memberOf(t, name)));
+  const { poller } = pollerOf(t);
+  const asked: string[] = [];
+  const hanging = Promise.withResolvers<AbortSignal>();
+  poller.add({
+    due: (link) => link.members,
+    ask: async (_link, { name }, closed) => {
+      asked.push(name);
+      if (name === 'hangs') hanging.resolve(closed);
+      return name === 'hangs' ? new Promise(() => {}) : name === 'answers';
+    },
+  });
+  poller.apply([groupOf('apac', members)], pollOptions);
+  await until('three intervals have passed', () => asked.length >= 5);
+  assert.deepEqual(asked.slice(0, 5), ['hangs', 'fails', 'answers', 'fails', 'answers']);
+  poller.apply([], pollOptions);
+  assert.equal((await hanging.promise).aborted, true);
 });
