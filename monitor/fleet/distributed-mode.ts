@@ -16,13 +16,13 @@ import { groupsView } from './groups-view.ts';
 import { Links } from './links/links.ts';
 import { MemberAddresses } from './links/member-addresses.ts';
 import { MemberReporter } from './member-reporter.ts';
+import { Members } from './members.ts';
 import type { Mode, ShownGroups } from './mode.ts';
 import { CacheOwnership } from './ownership/cache-ownership.ts';
 import { overdueWarning, takeoverWarnings } from './ownership/ownership-warnings.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
 import { GroupPeering } from './peering/group-peering.ts';
 import type { LinkPoller } from './peering/link-poller.ts';
-import { Members } from './peering/members.ts';
 import type { Plan } from './plans/plan.ts';
 import { reachMatrix } from './reach-matrix.ts';
 import type { SiteSplit } from './reports/other-sites.ts';
@@ -166,6 +166,10 @@ export class DistributedMode implements Mode, GroupNews, Actors {
     this.values.apply({ ...parameters, document, site: sites?.split.own ?? null });
     this.peering.apply(otherGroups, own, peerOptions);
     this.exchange?.apply(document, peerOptions, parameters, verdicts.config.hasStatPolls);
+  }
+
+  restsOnOldResultOf(): boolean {
+    return false;
   }
 
   moveEnded(): void {

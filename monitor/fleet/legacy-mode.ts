@@ -11,9 +11,9 @@ import type { MonitorContext, MonitorParts } from './context.ts';
 import { changeListeners, type Listen } from './links/change-listener.ts';
 import { Links } from './links/links.ts';
 import type { Mode } from './mode.ts';
+import { followProtections } from './peer-protections.ts';
 import { LinkPoller, type LinkResult, type VerdictTopic } from './peering/link-poller.ts';
 import { parsePeerPoll } from './peering/parse-peer-poll.ts';
-import { followProtections } from './peering/peer-protections.ts';
 import type { Plan } from './plans/plan.ts';
 import { trafficOf } from './values/polled-values.ts';
 import { USUAL_PACE } from './verdicts/pace.ts';
@@ -71,6 +71,15 @@ export class LegacyMode implements Mode, VerdictTopic {
     this.decider.apply(caches, nowMs);
     this.links.applyPeers(peers.targets);
     this.poller.apply(peers.options);
+  }
+
+  restsOnOldResultOf(peer: MonitorName): boolean {
+    const { peering, moved, states } = this.#parts;
+    return moved.movingFrom.keys().some((cache) => {
+      const [theirs, own] = [peering.states.get(peer)?.answer.caches.get(cache), states.get(cache)?.own];
+      if (theirs?.endpoint === undefined || moved.counts(cache, theirs.endpoint)) return false;
+      return (theirs.ipv4Available && !own?.ipv4Available) || (theirs.ipv6Available && !own?.ipv6Available);
+    });
   }
 
   moveEnded(): void {

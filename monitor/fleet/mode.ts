@@ -1,4 +1,4 @@
-import type { CacheName, GroupName } from '../../common/ids.ts';
+import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import type { CacheView } from '../peers/cache-view.ts';
 import type { Decider } from '../peers/decider.ts';
@@ -40,6 +40,8 @@ export interface Mode {
   divide(plan: Plan): void;
   /** Decides on all caches, and polls the monitors of the plan from now on. */
   apply(plan: Plan, newNames: ReadonlyMap<CacheName, CacheName>, nowMs: number): void;
+  /** Returns true if only a monitor's verdict on an old address or port keeps a moving cache up. */
+  restsOnOldResultOf(monitor: MonitorName): boolean;
   /** Called when the results from old addresses and ports stop counting. */
   moveEnded(): void;
   /** Returns what the readiness gate waits for besides the peers, or null. */

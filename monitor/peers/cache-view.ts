@@ -32,7 +32,9 @@ export interface Audience {
 /** A cache as routes, events and peers get it from this monitor. In legacy mode, all of it follows from the own polls. */
 export class CacheView {
   readonly state: CacheState;
-  /** True once there is a verdict to serve. The readiness gate waits for this. Only `CacheViews` sets it. */
+  /** As in `state`. Only `CacheViews` sets this and `isKnown`. */
+  monitored: MonitoredCache;
+  /** True once there is a verdict to serve. The readiness gate waits for this. */
   isKnown = false;
   /** What the events have said so far, and the family that the cache has lost while it stays available. */
   #announced: Verdict | null = null;
@@ -40,10 +42,7 @@ export class CacheView {
 
   constructor(state: CacheState) {
     this.state = state;
-  }
-
-  get monitored(): MonitoredCache {
-    return this.state.monitored;
+    this.monitored = state.monitored;
   }
 
   get phase(): CacheState['phase'] {

@@ -24,6 +24,7 @@ export class CacheViews<View extends CacheView = CacheView> {
   apply(): void {
     const known = new Map(this.sorted.map((view) => [view.state, view]));
     this.configured = this.states.configured.map((state) => known.get(state) ?? this.#newView(state));
+    for (const view of this.configured) view.monitored = view.state.monitored;
     this.sorted = this.configured.filter(({ monitored }) => this.states.get(monitored.name) !== undefined);
     this.#byName = new Map(this.sorted.map((view) => [view.monitored.name, view]));
     this.#unknownCount = this.sorted.filter(({ isKnown }) => !isKnown).length;

@@ -27,6 +27,20 @@ describe("another monitor's result", () => {
     it(`${counts ? 'counts' : 'does not count'} with ${what}`, () =>
       assert.equal(movedCaches().counts(edge, endpointOf(theirs), family), counts));
 
+  it('from Traffic Ops counts with another endpoint, unless the cache has left that one or has just moved', () => {
+    const [moved, third] = [movedCaches(), endpointOf(at(['192.0.2.3']))];
+    moved.formerEndpoints = new Map([[edge, [endpointOf(elsewhere)]]]);
+    assert.deepEqual([moved.counts(edge, third), moved.counts(edge, endpointOf(elsewhere))], [true, false]);
+    moved.recent.add(edge);
+    assert.equal(moved.counts(edge, third), false);
+  });
+
+  it('never counts with another address from DNS', () => {
+    const moved = movedCaches({ ...here, followsDns: true });
+    moved.formerEndpoints = new Map();
+    assert.equal(moved.counts(edge, endpointOf(elsewhere)), false);
+  });
+
   it('counts whether or not the name of a cache has a final dot', () => {
     const named = (fqdn: string) => at([fqdn], { fqdn, followsDns: true });
     assert.equal(movedCaches(named('e.test')).counts(edge, endpointOf(named('e.test.'))), true);

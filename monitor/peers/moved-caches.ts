@@ -18,6 +18,8 @@ export class MovedCaches {
   readonly movingFrom = new Map<CacheName, CacheServer>();
   /** The caches that have just moved. A result that names no endpoint may still be about the old one. */
   readonly recent = new Set<CacheName>();
+  /** The latest endpoints that each cache has left. Null with a CDN file, of which each monitor has its own copy. */
+  formerEndpoints: ReadonlyMap<CacheName, readonly string[]> | null = null;
   readonly #states: Pick<CacheStates, 'get'>;
 
   constructor(states: Pick<CacheStates, 'get'>) {
@@ -29,14 +31,17 @@ export class MovedCaches {
   }
 
   /**
-   * Returns true if a result is about the address and port that a cache has here.
+   * Returns true if a result is about the address and port that a cache has here. All monitors share one Traffic Ops,
+   * so an endpoint that it has never listed here counts too: it is from a snapshot that this monitor is about to get.
    *
    * @param endpoint as from `endpointOf`. Go monitors name none.
    */
   counts(cache: CacheName, endpoint: string | undefined, family?: Family): boolean {
     if (endpoint === undefined) return !this.recent.has(cache);
     const server = this.#states.get(cache)?.monitored.server;
-    return server === undefined || isEndpointOf(server, endpoint, family);
+    if (server === undefined || isEndpointOf(server, endpoint, family)) return true;
+    if (this.formerEndpoints === null || server.followsDns || this.recent.has(cache)) return false;
+    return !this.formerEndpoints.get(cache)?.includes(endpoint);
   }
 
   /** Returns the verdicts that count, under the names that the caches have here. */

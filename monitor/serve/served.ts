@@ -9,7 +9,7 @@ import type { ShownGroups } from '../fleet/mode.ts';
 import type { MonitorFacts } from '../fleet/monitor-facts.ts';
 import type { Report, ReportRequest } from '../fleet/reports/report-format.ts';
 import type { Sender } from '../fleet/reports/senders.ts';
-import type { SnapshotSync } from '../fleet/snapshot-sync/snapshot-sync.ts';
+import type { SnapshotSync } from '../fleet/snapshot-sync.ts';
 import type { OtherMonitors } from '../fleet/statistics/statistics-format.ts';
 import type { RemoteDetails } from '../fleet/values/remote-details.ts';
 import type { ValuesExchange } from '../fleet/values/values-exchange.ts';

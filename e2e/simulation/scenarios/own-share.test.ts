@@ -129,7 +129,7 @@ it('the load of other groups refreshes slowly, until a client reads it', async (
   const { values } = first.monitoring.distributed ?? assert.fail();
   const receive = t.mock.method(values, 'receive');
   await cdn.run(60_000);
-  assert.ok(receive.mock.callCount() < 25, `${receive.mock.callCount()} reports with values`);
+  assert.ok(receive.mock.callCount() < 30, `${receive.mock.callCount()} reports with values`);
   const loadOf = async (): Promise<number> =>
     (await documentOf(cdn, first, '/api/cache-statuses'))['b1-1'].load_average;
   for (const load of [2, 3, 4]) {

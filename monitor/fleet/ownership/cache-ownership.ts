@@ -5,6 +5,7 @@ import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { PeerStates } from '../../peers/peer-states.ts';
+import type { Reporter } from '../verdicts/roster-rows.ts';
 import { twoReportsMs } from '../verdicts/timing.ts';
 import { Handover } from './handover.ts';
 import { membersOf, Responsibility } from './responsibility.ts';
@@ -27,11 +28,6 @@ export interface OwnershipConfig extends TakeoverConfig {
   /** A warning is logged if the new owner of a cache answers for this long without reporting it. */
   readonly handoverTimeoutMs: number;
 }
-
-/** The sender of a report: a member of this monitor's group, or another group. */
-export type Reporter =
-  | { readonly kind: 'member'; readonly name: MonitorName }
-  | { readonly kind: 'group'; readonly name: GroupName };
 
 /**
  * Decides which caches this monitor polls. In a handover the old owner keeps polling a cache until the new one

@@ -7,6 +7,7 @@ import { monotonicNow } from '../../../common/time.ts';
 import { OBSERVATIONS_ROUTE, RAW_VERDICTS } from '../../api/paths.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
 import { reasonOf } from '../../parse/unreadable.ts';
+import type { OlderPeers } from '../../peers/older-peers.ts';
 import {
   DISTRIBUTED_PEERS,
   lossIn,
@@ -15,27 +16,41 @@ import {
   type PolledPeer,
   sinceAfter,
 } from '../../peers/peer-states.ts';
+import type { ReadinessGate } from '../../peers/readiness-gate.ts';
 import { fetchFailure } from '../../poll/fetch-failure.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
-import type { MonitorParts } from '../context.ts';
-import { changeListeners, type Listen } from '../links/change-listener.ts';
+import { changeListeners, type Listen, type OnNews } from '../links/change-listener.ts';
 import type { Link, Links, Member } from '../links/links.ts';
 import type { MemberAddresses } from '../links/member-addresses.ts';
-import type { Reporter } from '../ownership/cache-ownership.ts';
 import { KnownRuns } from '../reports/known-runs.ts';
 import type { ReportExchange } from '../reports/report-exchange.ts';
 import type { ReportRequest } from '../reports/report-format.ts';
 import type { ValuesExchange } from '../values/values-exchange.ts';
 import type { Verdicts } from '../verdicts/knowledge.ts';
 import type { Pace } from '../verdicts/pace.ts';
+import type { Reporter } from '../verdicts/roster-rows.ts';
 import { NEVER, PROBE_INTERVAL_MS } from '../verdicts/timing.ts';
 import { LinkPoller, type LinkResult, type VerdictTopic } from './link-poller.ts';
-import type { Members } from './members.ts';
 import { parsePeerPoll } from './parse-peer-poll.ts';
 import type { PeerPollOptions } from './peer-connection.ts';
 import { Relays } from './relays.ts';
 import { answerIn, knownIn } from './report-answer.ts';
-import { fetchReport, type ReportFailure, type ReportOutcome } from './report-client.ts';
+import { type FetchedReport, fetchReport, type ReportFailure, type ReportOutcome } from './report-client.ts';
+
+/**
+ * Takes the results of the other members of this monitor's group. Each method returns the caches whose state the member
+ * knows, or null if its answer does not count.
+ */
+export interface OwnMembers {
+  /** Takes a failed request, or the `?raw` of a member that has no reports. */
+  polled(polled: PolledPeer<MonitorName>, sentMs: number): Iterable<CacheName> | null;
+  /** Takes a report, which the state machine has already. */
+  reported(
+    polled: PolledPeer<MonitorName>,
+    outcome: FetchedReport,
+    known: Iterable<CacheName>,
+  ): Iterable<CacheName> | null;
+}
 
 export interface GroupPeeringOptions {
   readonly userAgent: string;
@@ -51,8 +66,12 @@ export interface GroupPeeringOptions {
   /** The log for warnings while no running monitor answers a developer's monitor. */
   readonly log?: Log;
   readonly onEvent: (event: AvailabilityEvent) => void;
-  readonly members?: Members;
-  readonly parts?: Pick<MonitorParts, 'gate' | 'olderPeers' | 'onNews'>;
+  readonly members?: OwnMembers;
+  readonly parts?: {
+    readonly gate: Pick<ReadinessGate, 'update'>;
+    readonly olderPeers: Pick<OlderPeers, 'review'>;
+    readonly onNews: OnNews;
+  };
   /** Called with the caches whose state a group or a member knows from its own polls. */
   readonly onAnswer: (reporter: Reporter, caches: Iterable<CacheName>) => void;
   /** Called with internal errors. */

@@ -4,18 +4,14 @@ import type { CacheName } from '../../../common/ids.ts';
 import { described } from '../../health/findings.ts';
 import { statusText } from '../../health/status-text.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerVerdict } from '../../peers/peer-answer.ts';
-import type { Report } from '../reports/report-format.ts';
 import type { GroupFinding } from '../reports/report-reader.ts';
 import type { PlainObservation } from '../verdicts/observation.ts';
+import type { FetchedReport } from './report-client.ts';
 
 type Findings = () => ReadonlyMap<CacheName, GroupFinding>;
 
 /** @param isRaw leaves out what `?raw` lacks: the caches whose state the sender does not know */
-export function answerIn(
-  { report, isWhole }: { readonly report: Report; readonly isWhole: boolean },
-  findings: Findings,
-  isRaw: boolean,
-): PeerAnswer {
+export function answerIn({ report, isWhole }: FetchedReport, findings: Findings, isRaw: boolean): PeerAnswer {
   let caches: PeerAnswer['caches'] | undefined;
   return {
     deliveryServices: NO_ANSWER.deliveryServices,

@@ -12,16 +12,16 @@ import {
   reportPath,
 } from '../reports/report-format.ts';
 
-export type ReportOutcome =
-  /** The times are those of the request and of the response's first byte, on the monotonic clock. */
-  | {
-      readonly kind: 'report';
-      readonly report: Report;
-      readonly isWhole: boolean;
-      readonly sentMs: number;
-      readonly arrivedMs: number;
-    }
-  | ReportFailure;
+export type ReportOutcome = FetchedReport | ReportFailure;
+
+export interface FetchedReport {
+  readonly kind: 'report';
+  readonly report: Report;
+  readonly isWhole: boolean;
+  /** The times of the request and of the response's first byte, on the monotonic clock. */
+  readonly sentMs: number;
+  readonly arrivedMs: number;
+}
 
 export interface ReportFailure {
   readonly kind: 'failure';

@@ -1,5 +1,5 @@
 import { keepOnly } from '../../../common/maps.ts';
-import { monotonicNow } from '../../../common/time.ts';
+import { monotonicClock as clock } from '../../../common/time.ts';
 import { OBSERVATIONS_ROUTE, SNAPSHOT_STATE_ROUTE } from '../../api/paths.ts';
 import { read } from '../../api/reader.ts';
 import { type SnapshotState, type StateRequest, snapshotState } from '../../api/snapshot-state-route.ts';
@@ -84,13 +84,13 @@ export class Contacts implements Topic {
   }
 
   due(link: Link): readonly Member[] {
-    const nowMs = monotonicNow();
+    const nowMs = clock.now();
     if (!this.#chosen.has(link)) return [];
     return this.#choose(link).filter((one) => nowMs - one.askedMs >= this.#reader.pauseMs(one));
   }
 
   async ask(link: Link, { name }: Member): Promise<boolean> {
-    const [contact, nowMs] = [this.#byName.get(name), monotonicNow()];
+    const [contact, nowMs] = [this.#byName.get(name), clock.now()];
     if (contact === undefined) return false;
     const request = this.#reader.startRequest(contact);
     contact.askedMs = nowMs;

@@ -1,6 +1,6 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
-import type { Servers } from '../../../common/snapshot/cache-identity.ts';
+import { endpointOf, type Servers } from '../../../common/snapshot/cache-identity.ts';
 import type { CacheServer, Snapshot } from '../../../common/snapshot/monitoring.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import type { Decider } from '../../peers/decider.ts';
@@ -13,6 +13,9 @@ export const FORMER_NAMES_MS = 180_000;
 
 /** For the same reason, they must read the new names in CrStates before they get them in the CrConfig. */
 const NEW_NAMES_MS = 5000;
+
+/** A monitor that is more moves behind would have followed the caches of the others. */
+const MAX_FORMER_ENDPOINTS = 4;
 
 export interface MovesOptions {
   readonly decider: Pick<Decider, 'views' | 'dropUnproven'>;
@@ -78,6 +81,11 @@ export class Moves {
     const names = [...moved.newNames, ...newNames].map(([old, name]) => [old, renamed(name)] as const);
     moved.newNames = new Map(names.filter(([old, name]) => servers.has(name) && !servers.has(old)));
     for (const old of newNames.keys()) this.#formerUntilMs.set(old, nowMs + FORMER_NAMES_MS);
+    const former = new Map(Array.from(moved.formerEndpoints ?? [], ([name, all]) => [renamed(name), all]));
+    for (const [name, from] of changes.moved)
+      former.set(name, [endpointOf(from), ...(former.get(name) ?? [])].slice(0, MAX_FORMER_ENDPOINTS));
+    keepOnly(former, servers);
+    moved.formerEndpoints = snapshot.monitoring.isFromFile ? null : former;
     for (const step of this.#steps)
       step.moved = new Map(Array.from(step.moved, ([name, from]) => [renamed(name), from]));
     if (changes.moved.size + newNames.size > 0) {

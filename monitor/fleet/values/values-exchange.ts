@@ -1,14 +1,14 @@
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import type { CacheName, GroupName } from '../../../common/ids.ts';
 import { groupOfSite } from '../../../common/sites/site-names.ts';
-import type { ReportedValues } from '../../api/observations-route.ts';
+import type { ReportedValues, reportRequest } from '../../api/observations-route.ts';
+import type { TypeOf } from '../../api/shapes.ts';
 import { hasOwnVerdict } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
+import type { PollResults } from '../../health/local-polls.ts';
 import type { Decider } from '../../peers/decider.ts';
-import type { ExtraPolls } from '../extra-polls.ts';
 import type { Link, Links } from '../links/links.ts';
 import { MissingRouteError } from '../links/monitor-client.ts';
-import type { ReportRequest } from '../reports/report-format.ts';
 import type { Pace } from '../verdicts/pace.ts';
 import { NEVER } from '../verdicts/timing.ts';
 import {
@@ -30,6 +30,8 @@ import {
   writeValues,
 } from './values-format.ts';
 
+type ValuesRequest = Pick<TypeOf<typeof reportRequest>, 'values' | 'layout'>;
+
 /** What the state machine knows. */
 interface Known {
   readonly pace: Pace;
@@ -47,7 +49,11 @@ export interface ValuesExchangeOptions {
   readonly verdicts: { readonly known: Known; readonly views: Pick<Decider['views'], 'get'> };
   readonly parts: {
     readonly states: Pick<CacheStates, 'sorted' | 'polledLocally'>;
-    readonly extraPolls: Pick<ExtraPolls, 'withOpinions' | 'opinionsOf'>;
+    /** As in `ExtraPolls`. */
+    readonly extraPolls: {
+      readonly withOpinions: Iterable<CacheName>;
+      opinionsOf(cache: CacheName): PollResults | null;
+    };
   };
   /** The monotonic clock. */
   readonly now: () => number;
@@ -110,7 +116,7 @@ export class ValuesExchange {
   }
 
   /** Returns `values` for a request for a whole report, or undefined while none are due. */
-  wanted(link: Link): ReportRequest['values'] {
+  wanted(link: Link): ValuesRequest['values'] {
     const nowMs = this.#options.now();
     const { askedMs, watchedUntilMs } = this.#sourceOf(link);
     const isWatched = nowMs < watchedUntilMs;
@@ -218,7 +224,7 @@ export class ValuesExchange {
   }
 
   /** Returns `values` for a report: this monitor's own, and those that it has from the monitors of `groups`. */
-  write({ values, layout }: ReportRequest, groups: ReadonlySet<string>): ReportedValues | undefined {
+  write({ values, layout }: ValuesRequest, groups: ReadonlySet<string>): ReportedValues | undefined {
     const { self } = this;
     if (values === undefined || self === null) return undefined;
     const { parts, verdicts, links, now } = this.#options;

@@ -1,6 +1,6 @@
 /** The rows of the `Roster`. Times are on this monitor's monotonic clock, unless stated otherwise. */
 
-import type { GroupName } from '../../../common/ids.ts';
+import type { GroupName, MonitorName } from '../../../common/ids.ts';
 import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { FAILED, PASSED } from '../../health/overload.ts';
@@ -17,6 +17,11 @@ export interface MonitorId {
 
 export const isSameMonitor = (a: MonitorId, b: MonitorId): boolean =>
   a.name === b.name && a.group === b.group && a.sharesPaths === b.sharesPaths;
+
+/** The sender of a report: a member of this monitor's group, or another group. */
+export type Reporter =
+  | { readonly kind: 'member'; readonly name: MonitorName }
+  | { readonly kind: 'group'; readonly name: GroupName };
 
 /** What a monitor says of itself. */
 export interface MonitorNews {

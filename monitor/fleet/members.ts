@@ -1,19 +1,17 @@
-import type { CacheName, MonitorName } from '../../../common/ids.ts';
-import type { PolledPeer } from '../../peers/peer-states.ts';
-import type { OlderMonitors } from '../compat/older-monitors.ts';
-import type { MonitorParts } from '../context.ts';
-import type { Report } from '../reports/report-format.ts';
-import type { Verdicts } from '../verdicts/knowledge.ts';
-import type { MemberOutcome } from '../verdicts/roster-rows.ts';
+import type { CacheName, MonitorName } from '../../common/ids.ts';
+import type { PolledPeer } from '../peers/peer-states.ts';
+import type { OlderMonitors } from './compat/older-monitors.ts';
+import type { MonitorParts } from './context.ts';
 import { followProtections } from './peer-protections.ts';
+import type { OwnMembers } from './peering/group-peering.ts';
+import type { FetchedReport } from './peering/report-client.ts';
+import type { Verdicts } from './verdicts/knowledge.ts';
+import type { MemberOutcome } from './verdicts/roster-rows.ts';
 
 type Polled = PolledPeer<MonitorName>;
 
-/**
- * Tells the roster whether each other member of this monitor's group can poll its share, and shows them as peers. Each
- * method returns the caches whose state the member knows, or null if its answer does not count.
- */
-export class Members {
+/** Tells the roster whether each other member of this monitor's group can poll its share, and shows them as peers. */
+export class Members implements OwnMembers {
   readonly #parts: MonitorParts;
   readonly #verdicts: Verdicts;
   readonly #older: OlderMonitors;
@@ -24,7 +22,6 @@ export class Members {
     this.#older = older;
   }
 
-  /** Takes a failed request, or the `?raw` of a member that has no reports. */
   polled(polled: Polled, sentMs: number): Iterable<CacheName> | null {
     this.#store(polled);
     const answer = followProtections(this.#parts, polled);
@@ -36,10 +33,9 @@ export class Members {
     return caches.keys();
   }
 
-  /** Takes a report, which the state machine has already. */
   reported(
     polled: Polled,
-    { report, isWhole }: { readonly report: Report; readonly isWhole: boolean },
+    { report, isWhole }: FetchedReport,
     known: Iterable<CacheName>,
   ): Iterable<CacheName> | null {
     const isAvailable = (): boolean => this.#parts.peering.states.get(polled.peer)?.isAvailable === true;

@@ -1,7 +1,7 @@
-import type { MonitorName } from '../../../common/ids.ts';
-import type { PeerAnswer } from '../../peers/peer-answer.ts';
-import type { PolledPeer } from '../../peers/peer-states.ts';
-import type { MonitorParts } from '../context.ts';
+import type { MonitorName } from '../../common/ids.ts';
+import type { PeerAnswer } from '../peers/peer-answer.ts';
+import type { PolledPeer } from '../peers/peer-states.ts';
+import type { MonitorParts } from './context.ts';
 
 /**
  * Gives the protections what a peer's `?raw` says of them, once `PeerStates` has the result.

@@ -1,25 +1,25 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { CacheName } from '../../../common/ids.ts';
-import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
-import { counted, someNames } from '../../../common/message-text.ts';
-import { isAhead } from '../../../common/snapshot/cr-config.ts';
-import { dateOfId, snapshotId } from '../../../common/snapshot/guards/snapshot-id.ts';
-import type { Snapshot } from '../../../common/snapshot/monitoring.ts';
-import { monotonicClock as clock } from '../../../common/time.ts';
-import type { ChangedCaches, SnapshotState, StateRequest } from '../../api/snapshot-state-route.ts';
-import { isPolledLocally } from '../../health/cache-state.ts';
-import { withOtherStatuses } from '../../peers/other-statuses.ts';
-import type { AddressBook } from '../../pipeline/names/address-book.ts';
-import type { Tester } from '../../pipeline/names/known-name.ts';
-import type { MonitorContext, MonitorParts } from '../context.ts';
-import type { Plan } from '../plans/plan.ts';
-import { AddressExchange } from './address-exchange.ts';
-import { type Contact, Contacts, PAUSES_MS, type StateReader } from './contacts.ts';
-import { FileCopies } from './file-copies.ts';
-import { FollowedCaches } from './followed-caches.ts';
-import { Moves, type MoveTimes } from './moves.ts';
-import { SharedTrial } from './shared-trial.ts';
-import type { TrySample } from './trial-polls.ts';
+import type { CacheName } from '../../common/ids.ts';
+import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import { counted, someNames } from '../../common/message-text.ts';
+import { isAhead } from '../../common/snapshot/cr-config.ts';
+import { dateOfId, snapshotId } from '../../common/snapshot/guards/snapshot-id.ts';
+import type { Snapshot } from '../../common/snapshot/monitoring.ts';
+import { monotonicClock as clock } from '../../common/time.ts';
+import type { ChangedCaches, SnapshotState, StateRequest } from '../api/snapshot-state-route.ts';
+import { isPolledLocally } from '../health/cache-state.ts';
+import { withOtherStatuses } from '../peers/other-statuses.ts';
+import type { AddressBook } from '../pipeline/names/address-book.ts';
+import type { Tester } from '../pipeline/names/known-name.ts';
+import type { MonitorContext, MonitorParts } from './context.ts';
+import type { Plan } from './plans/plan.ts';
+import { AddressExchange } from './snapshot-sync/address-exchange.ts';
+import { type Contact, Contacts, PAUSES_MS, type StateReader } from './snapshot-sync/contacts.ts';
+import { FileCopies } from './snapshot-sync/file-copies.ts';
+import { FollowedCaches } from './snapshot-sync/followed-caches.ts';
+import { Moves, type MoveTimes } from './snapshot-sync/moves.ts';
+import { SharedTrial } from './snapshot-sync/shared-trial.ts';
+import type { TrySample } from './snapshot-sync/trial-polls.ts';
 
 const TICK_MS = 250;
 
@@ -35,7 +35,7 @@ const FOLLOW_MS = 5000;
 const MAX_REMEMBERED_NEWS = 1000;
 
 /**
- * Connects the parts of this folder, which keep the monitors of a CDN on one snapshot. See
+ * Connects the parts in `snapshot-sync/`, which keep the monitors of a CDN on one snapshot. See
  * docs/concepts/changed-ports-and-names.md.
  */
 export class SnapshotSync implements StateReader {
@@ -310,10 +310,10 @@ export class SnapshotSync implements StateReader {
     return Math.min(state.changedDate, dateOfId(state.id)) > dateOfId(this.id);
   }
 
-  #isAwaited({ state, outcome }: Contact, waitedMs: number): boolean {
+  #isAwaited({ name, state, outcome }: Contact, waitedMs: number): boolean {
     if (outcome !== 'answered' || state === null) return false;
     const hasApplied = state.id === this.id || dateOfId(state.id) >= this.#caches.changedDate;
-    return hasApplied ? state.isMoving : waitedMs < FOLLOW_MS;
+    return hasApplied ? state.isMoving || this.#parts.mode.restsOnOldResultOf(name) : waitedMs < FOLLOW_MS;
   }
 
   #hurry(): void {
