@@ -16,4 +16,5 @@ export const removedNames: readonly string[] = [
   'npm script: test:ui',
   'npm script: tools',
   'part of npm test: packages',
+  'route: /api/cache-values',
 ];

@@ -85,8 +85,9 @@ export class Contacts implements Topic {
 
   due(link: Link): readonly Member[] {
     const nowMs = clock.now();
-    if (!this.#chosen.has(link)) return [];
-    return this.#choose(link).filter((one) => nowMs - one.askedMs >= this.#reader.pauseMs(one));
+    const isDue = (one: Contact): boolean => nowMs - one.askedMs >= this.#reader.pauseMs(one);
+    const mayChange = (one: Contact): boolean => isDue(one) || !link.rotation.isAnswering(one.name);
+    return this.#chosen.get(link)?.some(mayChange) ? this.#choose(link).filter(isDue) : [];
   }
 
   async ask(link: Link, { name }: Member): Promise<boolean> {

@@ -99,6 +99,7 @@ export class ValuesExchange {
   readonly #fromDeputies = new ReceivedValues();
   readonly #sources = new WeakMap<Link, Source>();
   #plan: ValuesPlan | null = null;
+  #localGroups: readonly GroupName[] = [];
   #startedMs: number | null = null;
   /** The period in which clients read this monitor's values. */
   #watched = { fromMs: NEVER, untilMs: NEVER };
@@ -110,6 +111,7 @@ export class ValuesExchange {
   apply(plan: ValuesPlan): void {
     const { verdicts, now } = this.#options;
     this.#plan = plan;
+    this.#localGroups = plan.document.groups.flatMap(({ name, isSite }) => (isSite ? [] : name));
     this.#startedMs ??= now();
     for (const rows of [this.#received, this.#fromDeputies])
       rows.keepOnly({ has: (cache) => verdicts.views.get(cache) !== undefined });
@@ -198,12 +200,7 @@ export class ValuesExchange {
 
   /** Returns the name that a monitor's group has here. Another site counts as one group. */
   groupOf({ group, site }: Poller): string {
-    if (site === null || site === this.#plan?.site) return group;
-    const local = this.#plan?.document.groups.filter(({ isSite }) => !isSite) ?? [];
-    return groupOfSite(
-      site,
-      local.map(({ name }) => name),
-    );
+    return site === null || site === this.#plan?.site ? group : groupOfSite(site, this.#localGroups);
   }
 
   /**
