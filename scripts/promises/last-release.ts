@@ -17,4 +17,7 @@ export const removedNames: readonly string[] = [
   'npm script: tools',
   'part of npm test: packages',
   'route: /api/cache-values',
+  'route: /api/observations own',
+  'route: /api/snapshot-state endpoints',
+  'route: /api/snapshot-state?copy',
 ];

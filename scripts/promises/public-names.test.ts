@@ -21,7 +21,12 @@ test('the last release has public names of every kind', { skip }, () => {
 });
 
 test('they all still exist, except those that are listed as removed', { skip }, () => {
-  assert.deepEqual(released.difference(publicNames(readProjectFile)), new Set(removedNames));
+  const gone = [...released.difference(publicNames(readProjectFile))];
+  // The fields, parameters and labels of a name go with it.
+  const isPartOf = (line: string, whole: string) =>
+    line.startsWith(whole) && /^[ .?{]/.test(line.slice(whole.length));
+  const outermost = gone.filter((line) => !gone.some((whole) => isPartOf(line, whole)));
+  assert.deepEqual(new Set(outermost), new Set(removedNames));
 });
 
 test('the newest section of the changelog has each removed name', () => {
