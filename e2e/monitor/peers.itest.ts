@@ -5,10 +5,9 @@ import { sleep, until } from '../../common/testing/waiting.ts';
 import { PeerConnection } from '../../monitor/fleet/peering/peer-connection.ts';
 import type { FetchOutcome } from '../../monitor/poll/fetch-outcome.ts';
 import { type MonitorChild, MonitorFolder } from '../../monitor/testing/monitor-child.ts';
-import { freePort } from '../../monitor/testing/servers.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
-import { SimulatedTrafficOps, type TrafficOpsContent } from '../../sim/traffic-ops.ts';
 import type { WorldMonitor } from '../../sim/world-parts.ts';
+import { SiteNetwork } from '../distributed/testing/site-network.ts';
 
 interface Monitor {
   readonly name: string;
@@ -16,7 +15,7 @@ interface Monitor {
   child: MonitorChild;
 }
 
-/** Three monitors of one CDN. The first has its own Traffic Ops, so that the test can give it wrong data. */
+/** Three monitors of one CDN. The test can cut the paths of the first one to the caches. */
 async function threeMonitors(t: TestContext, settings: Record<string, unknown>, peersMs = 300) {
   const cdn = await SimulatedCdn.start({
     world: {
@@ -37,19 +36,20 @@ async function threeMonitors(t: TestContext, settings: Record<string, unknown>, 
     return { name, fqdn: '127.0.0.1', ip: '127.0.0.1', port, cachegroup, status: 'ONLINE' };
   });
   await cdn.relay({ monitors });
-  const ownTrafficOps = await SimulatedTrafficOps.start(cdn.world);
-  t.after(() => ownTrafficOps.close());
+  const network = await SiteNetwork.start(t, cdn);
   const started = folders.map((folder, at): Monitor => {
     const name = names[at] ?? '';
     folder.write({ monitor: { short_hostname_override: name, http_timeout_ms: 10_000, ...settings } });
-    if (at === 0) folder.write({ ops: { url: ownTrafficOps.url } });
+    if (at === 0) folder.write({ ops: { url: network.trafficOps.url } });
     return { name, folder, child: folder.start(t) };
   });
   await Promise.all(started.map(({ folder, child }) => folder.untilOpen(child)));
   const [first, second, third] = started;
   assert.ok(first !== undefined && second !== undefined && third !== undefined);
   for (const { folder } of started) await until('all peers answer', () => hasPeers(folder, 2));
-  return { cdn, ownTrafficOps, first, second, third };
+  const cutPathTo = (cache: CacheName): void =>
+    network.set(cdn.world.caches.find(({ name }) => name === cache)?.cachegroup ?? assert.fail(), 'reset');
+  return { cdn, cutPathTo, first, second, third };
 }
 
 /** Returns true if this many peers report caches. */
@@ -58,15 +58,6 @@ async function hasPeers(folder: MonitorFolder, count: number): Promise<boolean> 
     peers: Record<string, object>;
   };
   return Object.values(peers).filter((caches) => Object.keys(caches).length > 0).length === count;
-}
-
-/** The documents with a wrong port for the cache, so that a monitor cannot reach it. */
-async function withWrongPort(content: TrafficOpsContent, cache: CacheName): Promise<TrafficOpsContent> {
-  const port = await freePort();
-  const trafficServers = content.monitoring.trafficServers.map((server) =>
-    server.hostname === cache ? { ...server, port } : server,
-  );
-  return { ...content, monitoring: { ...content.monitoring, trafficServers } };
 }
 
 /**
@@ -114,11 +105,11 @@ async function descriptions({ folder }: Monitor, name: string): Promise<string[]
 }
 
 test('a cache that one of three monitors cannot reach stays up; one that no monitor reaches goes down', async (t) => {
-  const { cdn, ownTrafficOps, first, second, third } = await threeMonitors(t, {});
+  const { cdn, cutPathTo, first, second, third } = await threeMonitors(t, {});
   const [cut, failing] = cdn.world.caches.map(({ name }) => name);
   assert.ok(cut !== undefined && failing !== undefined);
   const routers = routersOf([first, second, third]);
-  ownTrafficOps.replace(await withWrongPort(ownTrafficOps.content, cut));
+  cutPathTo(cut);
   await until('the first sees it down', async () => (await isUp(first, cut, '?raw')) === false);
   const enough = routers.samples + 100;
   await until('routers have sent more requests', () => routers.samples > enough);
@@ -149,13 +140,13 @@ test('a cache that one of three monitors cannot reach stays up; one that no moni
 });
 
 test('a monitor that has lost all its peers gives routers no verdicts, instead of only its own', async (t) => {
-  const { cdn, ownTrafficOps, first, second, third } = await threeMonitors(t, {
+  const { cdn, cutPathTo, first, second, third } = await threeMonitors(t, {
     peer_optimistic_quorum_min: 1,
   });
   const [cut] = cdn.world.caches.map(({ name }) => name);
   assert.ok(cut !== undefined);
   const routers = routersOf([first]);
-  ownTrafficOps.replace(await withWrongPort(ownTrafficOps.content, cut));
+  cutPathTo(cut);
   await until('the first sees it down', async () => (await isUp(first, cut, '?raw')) === false);
   for (const { child } of [second, third]) {
     child.signal('SIGKILL');
