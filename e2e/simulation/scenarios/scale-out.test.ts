@@ -77,7 +77,7 @@ it('healthy caches of another group cost no bytes', async () => {
   assert.ok((await bytesFor(200)) < 1.2 * (await bytesFor(2)));
 });
 
-it('a member with another snapshot is asked early for its CrStates only once a second', async () => {
+it('a member with another snapshot is asked early for reports at most four times a second, and never for CrStates', async () => {
   const groups = { a: { members: 2, cachegroups: { a1: 49, a2: 1 } } };
   const cdn = new SimulatedCdn({ groups, intervalMs: 1000, peerIntervalMs: 1000 });
   cdn.snapshots.set('a-1', { ...FIRST_SNAPSHOT, moves: new Map([['a1-1', 'a2']]) });
@@ -87,8 +87,11 @@ it('a member with another snapshot is asked early for its CrStates only once a s
     cache.state = 'withdrawn';
     await cdn.run(200);
   }
-  const requests = [...cdn.network.traffic.values()][0]?.get('/publish/CrStates')?.requests ?? 0;
-  assert.ok(requests > 10 && requests <= 22, `${requests} requests in 10 s`);
+  const traffic = [...cdn.network.traffic.values()][0];
+  const requests = traffic?.get('/api/observations')?.requests ?? 0;
+  // Eleven are regular, and four early ones may come at once.
+  assert.ok(requests > 10 && requests <= 55, `${requests} requests in 10 s`);
+  assert.equal(traffic?.get('/publish/CrStates'), undefined);
 });
 
 it('a monitor with other caches in its snapshot gets rows instead of summaries', async () => {
@@ -121,6 +124,14 @@ describe('deputies', () => {
       cdn.pathOf = ({ group }, { site }) => (site === 'a' && group !== helper ? 'silent' : 'open');
       await cdn.run(20_000);
       assert.ok(cdn.monitors.some((monitor) => monitor.group === helper && monitor.polls(cacheName('a1-0'))));
+    });
+
+  for (const delayMs of [700, 1400, 2100])
+    it(`repeat an answer that the owner's failure overtakes, with a cut after ${delayMs} ms`, async () => {
+      const cdn = await (await started(cdnOf())).run(delayMs);
+      forbidDown(cdn);
+      cdn.pathOf = ({ group }, { site }) => (site === 'a' && group !== 'f' ? 'silent' : 'open');
+      assertDown(await cdn.run(9000), []);
     });
 
   it('are found for all cachegroups at once, if each is left with one group', async () => {

@@ -133,9 +133,7 @@ export class ReportWriter {
   #add(address: Address): void {
     const { isWhole, cursor, site } = this.#request;
     const { cache, observations, decision } = address;
-    const isChanged =
-      address.changedMs >= cursor &&
-      observations.some((one) => one.changedMs >= cursor && this.#wanted.has(one.observer));
+    const isChanged = address.changedMs >= cursor && this.#hasNews(observations);
     if (isChanged || (isWhole && address.needsDeputies)) this.#paths.add(address.path);
     else if (this.#known.nowMs < address.deadlineMs) this.#awaitedPaths.add(address.path);
     if (!isChanged && !isWhole) return;
@@ -158,6 +156,16 @@ export class ReportWriter {
     const cacheRow = [cache.name, address.family, sent] as const;
     this.#rows.push(
       this.#namesEndpoints ? [...cacheRow, endpointOf(cache.state.monitored.server)] : cacheRow,
+    );
+  }
+
+  /** Bad news of a third monitor may overtake the reader's copy of an answer, so the latest answer is news then too. */
+  #hasNews(observations: readonly Observation[]): boolean {
+    const isWanted = ({ observer }: Observation): boolean => this.#wanted.has(observer);
+    const hasAnswer = observations.some((one) => isWanted(one) && isAnswer(one));
+    return observations.some(
+      (one) =>
+        one.changedMs >= this.#request.cursor && (isWanted(one) || (hasAnswer && one.sinceMs !== null)),
     );
   }
 
