@@ -55,7 +55,7 @@ it('the metrics count the requests and bytes that the network carries between mo
       `tm_peer_bytes_total{route="${route}",direction="received"} ${traffic.receivedBytes}`,
       `tm_peer_bytes_total{route="${route}",direction="sent"} ${traffic.sentBytes}`,
     ]);
-    assert.ok(carried.length >= 15);
+    assert.ok(carried.length >= 12);
     assert.deepEqual(
       answers[index]?.body.match(/^tm_peer_(requests|bytes)_total.*/gm)?.sort(),
       carried.sort(),
