@@ -1,6 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import { type CacheState, hasOwnVerdict, isPolledLocally } from '../health/cache-state.ts';
+import { cacheEvent } from '../health/events.ts';
 import { isPolledOver, type MonitoredCache, unprovenAfter } from '../health/monitored-cache.ts';
 import { keptVerdict, outOfService, sharedVerdict, unansweredOver, type Verdict } from '../health/verdict.ts';
 import {
@@ -10,6 +11,7 @@ import {
   NO_LOST_PATH,
   type VerdictSource,
 } from '../peers/cache-view.ts';
+import { clearedText, overriddenBy } from '../peers/combine.ts';
 import type { ReceivedVerdict, SharedTimes } from './verdicts/messages.ts';
 
 /** What the views ask of the state machine. */
@@ -33,6 +35,7 @@ export class GroupView extends CacheView {
   #errorShare: number | null = null;
   #upFrom = NO_LOST_PATH;
   #unproven = NO_FAMILIES;
+  #overridden: Verdict | null = null;
 
   constructor(state: CacheState, machine: Machine) {
     super(state);
@@ -48,6 +51,11 @@ export class GroupView extends CacheView {
     );
   }
 
+  /** The own verdict, while it is down and another member's keeps the cache up. As in Go, routers get its cause (D50). */
+  get overridden(): Verdict | null {
+    return this.isByMachine && this.decided?.isAvailable ? this.#overridden : null;
+  }
+
   override get verdict(): Verdict | null {
     return this.showsOwn ? this.state.own : this.decided;
   }
@@ -59,7 +67,8 @@ export class GroupView extends CacheView {
   }
 
   override get lastPollMs(): number | null {
-    return this.#isMeasuredHere || this.#times === null ? this.state.lastPollMs : this.#times.lastPollMs;
+    const isOwn = this.#isMeasuredHere || this.showsOwn;
+    return isOwn || this.#times === null ? this.state.lastPollMs : this.#times.lastPollMs;
   }
 
   override get errorShare(): number | null {
@@ -121,9 +130,14 @@ export class GroupView extends CacheView {
     this.#errorShare = received.errorShare ?? null;
     this.#upFrom = this.phase === 'local' ? upFrom : NO_LOST_PATH;
     if (this.#unproven.length > 0) this.#unproven = this.#unproven.filter((one) => awaited.includes(one));
+    const [{ own }, wasOverridden] = [this.state, this.#overridden !== null];
+    this.#overridden = verdict.isAvailable && own?.isAvailable === false && this.showsOwn ? own : null;
     // As in the Go monitor, only the monitors that poll a cache have its events.
-    if (this.phase === 'local') this.announce(this.decided, family, received.receivedMs, to, isPathNews);
-    else this.skipEvent(this.decided);
+    if (this.phase !== 'local') this.skipEvent(this.decided);
+    else {
+      this.announce(this.#overridden ?? this.decided, family, received.receivedMs, to, isPathNews);
+      if (wasOverridden !== (this.#overridden !== null)) this.#announceOverride(received, to);
+    }
     return true;
   }
 
@@ -136,6 +150,14 @@ export class GroupView extends CacheView {
     this.decided = unansweredOver(unproven, this.monitored, decided, protocol);
     if (isPolledLocally(this)) this.announce(this.decided, family, nowMs, to);
     else this.skipEvent(this.decided);
+  }
+
+  #announceOverride({ from, receivedMs }: ReceivedVerdict, to: Audience): void {
+    const text =
+      this.#overridden === null
+        ? clearedText({ local: this.state.own, peers: [from] }, 'optimistic')
+        : overriddenBy(from ?? '', 'optimistic');
+    to.onEvent(cacheEvent(this.monitored, this.decided, text, receivedMs));
   }
 
   get #ownDecides(): boolean {

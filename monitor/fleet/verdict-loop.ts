@@ -60,11 +60,12 @@ const copyOf = ({ state, decided, isByMachine, isKnown }: GroupView): LocalState
   isKnown,
 });
 
-const decisionOn = (view: GroupView): Decision => ({
-  state: view,
-  ...withOverloads(view.monitored, view.decided),
-  isDisputed: false,
-});
+function decisionOn(state: GroupView): Decision {
+  const { verdict, despiteOverload } = withOverloads(state.monitored, state.decided);
+  const { overridden } = state;
+  const withCause = verdict && overridden ? { ...verdict, cause: overridden.cause } : verdict;
+  return { state, verdict: withCause, despiteOverload, isDisputed: false };
+}
 
 /** The `Decider` with groups: it gives the state machine its inputs and the time, and carries out its effects. */
 export class VerdictLoop implements Verdicts, Decider {
@@ -218,11 +219,12 @@ export class VerdictLoop implements Verdicts, Decider {
       if (view === undefined) continue;
       const { from, receivedMs, lastPollMs, sharedTimes = { kind: 'received' as const } } = received;
       const times = Object.assign(sharedTimes, { from, receivedMs, lastPollMs });
-      const { decided, isByMachine } = view;
+      const { decided, isByMachine, overridden } = view;
       if (!view.receive(received, times, this.#options)) continue;
       this.views.noteReceived(view);
       if (!view.showsOwn) this.#options.states.followHold(name, view.decided ?? received.verdict);
-      if (view.decided !== decided || view.isByMachine !== isByMachine) changed.push(view);
+      if (view.decided !== decided || view.isByMachine !== isByMachine || view.overridden !== overridden)
+        changed.push(view);
     }
     this.#serve(changed, this.known.wallMs);
   }

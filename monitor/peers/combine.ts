@@ -114,11 +114,17 @@ export function detectedText({ cache, peers }: OverrideView, protocol: HealthPro
     })
     .map(({ name }) => name)
     .join(', ');
-  return `${CONDITION} detected; ${protocol === 'optimistic' ? 'healthy' : 'unhealthy'} on (at least) ${overruling}`;
+  return overriddenBy(overruling, protocol);
 }
 
+export const overriddenBy = (overruling: string, protocol: HealthProtocol): string =>
+  `${CONDITION} detected; ${protocol === 'optimistic' ? 'healthy' : 'unhealthy'} on (at least) ${overruling}`;
+
 /** Returns the event text for the end of an override. */
-export function clearedText({ local, peers }: OverrideView, protocol: HealthProtocol): string {
+export function clearedText(
+  { local, peers }: Pick<OverrideView, 'local'> & { readonly peers: readonly unknown[] },
+  protocol: HealthProtocol,
+): string {
   const isAvailable = local?.isAvailable ?? false;
   if (protocol === 'optimistic' && isAvailable) return `${CONDITION} cleared; healthy locally`;
   if (protocol === 'pessimistic' && !isAvailable) return `${CONDITION} cleared; unhealthy locally`;
