@@ -168,7 +168,7 @@ test('every response matches the OpenAPI description, and they confirm all of it
   const urls = [
     ...urlsOf(document, { caches: caches.slice(0, 4), service, site: near.site }),
     reportPath({ group: 'other', layout: layoutOf(cdn), relay: fleet.monitors.map(({ site }) => site) }),
-    reportPath({ group: 'main' }),
+    reportPath({ group: 'main', endpoints: 'other' }),
     ...[layoutOf(cdn), 'other'].map((layout) => reportPath({ group: 'other', layout, values: 'idle' })),
     '/api/history?missing=0-1',
     ...[...storedMoments, NOW].map((at) => `/api/moment?at=${at}`),
