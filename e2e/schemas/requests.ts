@@ -97,7 +97,7 @@ export function urlsOf({ paths }: OpenApiDocument, { caches, service, site }: Na
     reportPath({ group: 'other', monitor: 'other', cursor: 0, snapshotDate: 0, heldBackDate: 0 }),
     '/api/observations?request=wrong',
     ...[
-      '/api/snapshot-state?id=0&trial=0&news=0&since=0&copy=0&table=yes',
+      '/api/snapshot-state?id=0&trial=0&news=0&since=0&table=yes',
       `/api/snapshot-state?id=${'0'.repeat(101)}`,
     ],
     ...[`/api/second-opinion?cache=${cache}&family=ipv4&timeoutMs=5000`, '/api/second-opinion?cache=none'],
