@@ -44,7 +44,7 @@ export interface Mode {
   restsOnOldResultOf(monitor: MonitorName): boolean;
   /** Called when the results from old addresses and ports stop counting. */
   moveEnded(): void;
-  /** Returns what the readiness gate waits for besides the peers, or null. */
+  /** Returns this mode's reason to keep the readiness gate closed, or null. */
   waitingReason(): string | null;
   /** Returns the traffic of caches for the minimum. */
   trafficOf(caches: readonly CacheView[]): readonly Traffic[];

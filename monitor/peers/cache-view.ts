@@ -83,7 +83,7 @@ export class CacheView {
   }
 
   /**
-   * Tells of a verdict that follows a poll over `family`, if that is news. Returns false if it is the same as before.
+   * Emits an event and notifies peers if a poll over `family` has changed the state. Returns false if the verdict is the same.
    *
    * @param hasPathChanged a lost path gets an event too: the cache stays up, but the network needs fixing
    */
@@ -105,7 +105,7 @@ export class CacheView {
     return verdict !== before;
   }
 
-  /** Tells of a verdict that follows a new config, if that takes the cache down. */
+  /** Emits an event if a new config takes the cache down. */
   announceConfig(verdict: Verdict | null, endMs: number, to: Audience): void {
     const { monitored } = this;
     if (this.#announced?.isAvailable && verdict?.isAvailable === false)

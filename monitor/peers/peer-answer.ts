@@ -21,7 +21,7 @@ export interface PeerVerdict extends Verdict {
   readonly lastPollMs: number | null;
   /** The addresses and ports that the peer has polled, if it says so. */
   readonly endpoint?: string | undefined;
-  /** Set by `MovedCaches` while it stands in for verdicts on another endpoint. */
+  /** The time since which `MovedCaches` has kept this verdict, because the peer's newer ones are about another endpoint. */
   readonly keptSinceMs?: number;
 }
 
