@@ -151,7 +151,7 @@ export class ExtraPolls {
    * polled
    */
   poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string {
-    const entry = this.#options.mode?.cutOffReason ?? null ?? this.#find('request', cache, family);
+    const entry = this.#options.mode?.cutOffReason ?? this.#find('request', cache, family);
     if (typeof entry === 'string') return entry;
     if (!usesNetwork(entry.probe)) return `this monitor does not poll cache "${cache}" over ${family}`;
     if (!entry.isRunning && monotonicNow() - entry.polledMs > SHARED_MS) {

@@ -2,7 +2,6 @@ import type { MonitorName } from '../../../common/ids.ts';
 import { someNames } from '../../../common/message-text.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
-
 import { PEERS, type PeerChange, PeerStates } from '../../peers/peer-states.ts';
 import { Quorum } from '../../peers/quorum.ts';
 import type { PeerTarget } from '../links/peer-targets.ts';

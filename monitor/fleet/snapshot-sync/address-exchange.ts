@@ -18,8 +18,9 @@ type Rows = AddressState['disputes'][number]['names'];
 type Contacts = readonly Pick<Contact, 'state' | 'outcome'>[];
 
 /**
- * Offers the address book the addresses that other monitors have for a name, and shows where they differ. Each monitor compares its table
- * with those of its contacts. It lists the names that differ with the results of its trials, and all pass these lists on.
+ * Offers the address book the addresses that other monitors have for a name, and shows where they differ. Each monitor
+ * compares its table with those of its contacts. It lists the names that differ with the results of its trials, and all
+ * pass these lists on.
  */
 export class AddressExchange {
   /** Changes when a list changes. Empty while all monitors agree. */
