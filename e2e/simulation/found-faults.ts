@@ -114,4 +114,6 @@ export const foundFaults: readonly FoundFault[] = [
   ['snapshots', [1029], 'peers get a renamed cache under its new name'],
   // The caches of a dead group outweigh the failed trial of its stand-in.
   ['snapshots', [1076], 'keeps failing through the death of the group that has failed it'],
+  // A restarted member serves the slow polls of another before its own first poll.
+  ['outages', [8800050], 'a restarted member polls at once what is slow for the other'],
 ];

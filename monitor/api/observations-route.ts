@@ -68,6 +68,7 @@ export const reportRequest = named(
       endpoints: string(
         'The hash of their addresses and ports. If it differs, each row names its `endpoint`, and there are no summaries.',
       ),
+      hasNews: boolean('If true, the asking monitor waits for second opinions, so its group is asked early.'),
       wantsAnswers: boolean('If true, the report has the paths that have answered since `cursor`.'),
       wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
       values: oneOf(

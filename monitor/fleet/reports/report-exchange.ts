@@ -80,6 +80,7 @@ export class ReportExchange {
       key: this.senders.key,
       layout: caches.layout.hash,
       endpoints: caches.layout.endpoints,
+      ...(verdicts.known.awaitsDeputies && { hasNews: true }),
       ...(verdicts.isUnsure && { wantsAnswers: true }),
       ...this.statuses.dates,
     };
@@ -92,9 +93,9 @@ export class ReportExchange {
     const { self, roster, uplink, network, config } = verdicts.known;
     if (config === NO_CONFIG) return null;
     const request = this.sites.requestIn(received, self);
-    const { relay } = request;
+    const { relay, hasNews } = request;
     const group = groupName(request.group);
-    verdicts.run({ kind: 'asked', group, relay });
+    verdicts.run({ kind: 'asked', group, relay, hasNews });
     const { nowMs, wallMs } = verdicts.known;
     if (this.senders.isGenuine(request, sender)) verdicts.run({ kind: 'group-asked', group, timeMs: nowMs });
     const cursor = Math.max(request.cursor, nowMs - newsMs(config));

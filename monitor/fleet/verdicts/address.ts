@@ -4,7 +4,15 @@ import type { CacheState } from '../../health/cache-state.ts';
 import { levelOver } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import { NO_STATE, NONE, noEvidence, noNews } from './address-records.ts';
-import { cannotMeasure, differs, isAnswer, isNewer, isRoutine, type Observation } from './observation.ts';
+import {
+  cannotMeasure,
+  differs,
+  isAnswer,
+  isNewer,
+  isRoutine,
+  type Observation,
+  startsDoubt,
+} from './observation.ts';
 import { isFailingOn, pathKey } from './paths.ts';
 import type { Observer } from './roster-rows.ts';
 import type { Decision } from './rule.ts';
@@ -355,9 +363,7 @@ class TrackedAddress {
     // Repeated failures of a cache that is down must not crowd out the news of others.
     const isChange =
       (isAnswer(next) ? nowMs < this.deadlineMs : this.isWaiting(nowMs)) ||
-      (known === undefined
-        ? next.observer.group === own || !isRoutine(next)
-        : differs(next, known) || this.#hasOtherLevel(next, known));
+      (known === undefined ? next.observer.group === own || !isRoutine(next) : this.#isNews(next, known));
     // Many caches may hold the same object, and a change for one of them must stay.
     next.changedMs = Math.max(next.changedMs, isChange ? nowMs : (known?.changedMs ?? NEVER));
     this.#evidence.observations =
@@ -383,9 +389,11 @@ class TrackedAddress {
     return result === 'healthy' && row === 'down' && atMs + HOP_MS < (by?.sinceMs ?? NEVER);
   }
 
-  /** Returns true if only one of two results is an overload, which a minimum may keep. */
-  #hasOtherLevel(a: Observation, b: Observation): boolean {
-    const { monitored } = this.cache.state;
-    return levelOver(a.verdict, this.family, monitored) !== levelOver(b.verdict, this.family, monitored);
+  /** Compares two polls of one monitor. The level tells an overload, which a minimum may keep, from a failure. */
+  #isNews(next: Observation, known: Observation): boolean {
+    const level = ({ verdict }: Observation) => levelOver(verdict, this.family, this.cache.state.monitored);
+    return (
+      differs(next, known) || level(next) !== level(known) || startsDoubt(next, known, this.observations)
+    );
   }
 }

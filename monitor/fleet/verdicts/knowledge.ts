@@ -16,6 +16,8 @@ export class Knowledge extends Records {
   readonly network: OwnNetwork = new OwnNetwork(this);
   readonly blindness: Blindness = new Blindness(this);
   readonly deputies: Deputies = new Deputies(this);
+  /** As in `WantedOpinions`, at the last tick. */
+  awaitsDeputies = false;
   /** The effects of the current step so far. */
   effects: Effect[] = [];
 }
@@ -30,6 +32,7 @@ export type KnownToOthers = Readonly<
     uplink: Pick<Uplink, 'own' | 'isBeyond'>;
     network: Pick<OwnNetwork, 'beyondMs' | 'cutOffReason'>;
     blindness: Readonly<Pick<Blindness, 'reason' | 'uplinkProblem'>>;
+    awaitsDeputies: boolean;
   }
 >;
 

@@ -45,8 +45,8 @@ export type Input = Readonly<
   | { kind: 'mode'; member: MonitorName; isInLegacyMode: boolean }
   /** A poll for the verdicts of a member of this group has ended. */
   | { kind: 'member-polled'; member: MonitorName; outcome: MemberOutcome }
-  /** Any client asks for a report in the name of a group. */
-  | { kind: 'asked'; group: GroupName; relay: readonly string[] }
+  /** Any client asks for a report in the name of a group. With `hasNews`, it wants to be asked too. */
+  | { kind: 'asked'; group: GroupName; relay: readonly string[]; hasNews?: boolean | undefined }
   /** Such a request was really from that group. It may have gone to another monitor of this group or site. */
   | { kind: 'group-asked'; group: GroupName; timeMs: number }
   /** A group has taken this long to respond to any request. */

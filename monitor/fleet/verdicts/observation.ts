@@ -5,7 +5,7 @@ import { findingsOf } from '../../health/findings.ts';
 import { hasSameFamilies, isUnmeasured } from '../../health/overload.ts';
 import { sameVerdict, type Verdict } from '../../health/verdict.ts';
 import type { MonitorId, Observer } from './roster-rows.ts';
-import { MAX_DELAY_MS } from './timing.ts';
+import { HOP_MS, MAX_DELAY_MS, REQUEST_MS } from './timing.ts';
 
 /** One monitor's latest poll of one cache over one IP family. */
 export interface PlainObservation {
@@ -72,6 +72,17 @@ export const isNewer = (next: PlainObservation, known: PlainObservation): boolea
   next.isUndated
     ? next.atMs > known.atMs
     : next.sequence > known.sequence || next.atMs > known.atMs + MAX_DELAY_MS;
+
+/** Bad news that began at about the time of an answer counts as later only if a later poll repeats it. */
+export const isBadNewsSince = ({ sinceMs, atMs }: PlainObservation, answer: PlainObservation): boolean =>
+  sinceMs !== null && sinceMs > answer.atMs + (atMs > answer.atMs + REQUEST_MS ? -HOP_MS : HOP_MS);
+
+/** Returns true if repeated bad news overtakes a healthy answer. The wait begins then, so the deputies must hear of it. */
+export const startsDoubt = (next: Observation, known: Observation, all: readonly Observation[]): boolean =>
+  all.some(
+    (one) =>
+      one !== known && one.result === 'healthy' && isBadNewsSince(next, one) && !isBadNewsSince(known, one),
+  );
 
 /** Returns true for a scheduled poll with nothing to report. */
 export const isRoutine = ({ result, isScheduled, sinceMs, lacks }: PlainObservation): boolean =>

@@ -6,7 +6,7 @@ import { lacksResponse } from '../../health/response.ts';
 import type { Address } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import type { Finding, PollEnd, ScheduledPoll } from './messages.ts';
-import { isAnswer, type Observation } from './observation.ts';
+import { isAnswer, isSlow, type Observation } from './observation.ts';
 import type { OpinionQueue } from './opinion-queue.ts';
 import { type Failures, isUrgent, OwnFailures } from './own-failures.ts';
 import type { Probes } from './probes.ts';
@@ -102,8 +102,9 @@ export class OwnPolls {
       this.#observe(address, draft);
     else {
       this.#early.set(address, draft);
-      // It shows that the cache is reachable, but must not become the first state that routers get.
-      if (address.last !== null || own !== null) this.#observe(address, { ...draft, isScheduled: false });
+      // It shows that the cache is reachable, but must not become the first state, unless a slow poll has measured the rest.
+      if (address.last !== null || own !== null || address.observations.some(isSlow))
+        this.#observe(address, { ...draft, isScheduled: false });
     }
   }
 

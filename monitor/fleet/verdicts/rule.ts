@@ -5,9 +5,16 @@ import type { ServerStatus } from '../../../common/snapshot/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { FAILED, isOverload, type Level, OVERLOADED, PASSED } from '../../health/overload.ts';
-import { cannotMeasure, isAnswer, isServing, isSlow, type Observation } from './observation.ts';
+import {
+  cannotMeasure,
+  isAnswer,
+  isBadNewsSince,
+  isServing,
+  isSlow,
+  type Observation,
+} from './observation.ts';
 import type { Observer } from './roster-rows.ts';
-import { HOP_MS, REQUEST_MS } from './timing.ts';
+import { HOP_MS } from './timing.ts';
 
 /** Everything that the verdict on one cache over one IP family depends on. */
 export interface Facts {
@@ -166,9 +173,7 @@ export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
     if (news === answer) return sinceMs > atMs;
     // A deputy behind a firewall must not cancel the answers of the others.
     if (!news.isScheduled && !isAnswer(news) && !isAdmitted(news, facts)) return false;
-    // Bad news that began at about the time of the answer overtakes it only if a later poll repeats it.
-    const isRepeated = atMs > answer.atMs + REQUEST_MS;
-    return sinceMs > answer.atMs + (isRepeated ? -HOP_MS : HOP_MS);
+    return isBadNewsSince(news, answer);
   });
 
 /** Returns the failure of the monitor that takes the cache down over the other IP family. */

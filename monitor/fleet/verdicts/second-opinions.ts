@@ -57,7 +57,8 @@ export class SecondOpinions {
       address.isWaiting(nowMs) ||
       nowMs - address.deputiesSinceMs < SLOW_TICK_MS;
     const doubts = [...caches.doubts].filter((address) => isSlowTick || isUrgent(address));
-    const { own, probes, awaited } = wantedOpinions(known, doubts);
+    const { own, probes, awaited, awaitsDeputies } = wantedOpinions(known, doubts);
+    known.awaitsDeputies = awaitsDeputies;
     const isBehind = this.#queue.run(own, Math.floor(pace.fewer(MAX_RUNNING)), known, (one) =>
       this.#start(one),
     );

@@ -92,6 +92,8 @@ export class StateMachine {
       case 'asked':
         this.#updateSelf();
         for (const one of input.relay) roster.noteRelayed(groupName(one));
+        // The member whose notifications this monitor gets may have died unnoticed.
+        if (input.hasNews) this.known.effects.push({ kind: 'ask', groups: new Set([input.group]) });
         return;
       case 'group-asked':
         return roster.noteAsked(input.group, input.timeMs);

@@ -4,7 +4,7 @@ import type { Address } from './address.ts';
 import { DEPUTIES, silentSinceMs } from './deputies.ts';
 import { hasPoller } from './families.ts';
 import type { Knowledge } from './knowledge.ts';
-import { isAnswer } from './observation.ts';
+import { isAnswer, isSlow } from './observation.ts';
 import type { WantedOpinion } from './opinion-queue.ts';
 import { hasAnswerSince, isFailingOn } from './paths.ts';
 import type { WantedProbe } from './probes.ts';
@@ -18,6 +18,8 @@ export interface WantedOpinions {
   readonly probes: readonly WantedProbe[];
   /** The groups whose second opinions a verdict waits for. Null stands for all. */
   readonly awaited: ReadonlySet<GroupName> | null;
+  /** True if such a verdict is on a cache that this monitor polls. */
+  readonly awaitsDeputies: boolean;
 }
 
 /** Returns the second opinions for this monitor's doubts. */
@@ -26,7 +28,7 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
   const wanted: WantedOpinion[] = [];
   const probes: WantedProbe[] = [];
   const awaited = new Set<GroupName>();
-  let awaitsAll = false;
+  let [awaitsAll, awaitsDeputies] = [false, false];
   for (const address of doubts) {
     const { cache, doubtMs, deputiesSinceMs, deadlineMs, needsDeputies, own, path } = address;
     const sinceMs = Math.max(doubtMs ?? deputiesSinceMs, renewalMs(address, nowMs));
@@ -40,7 +42,9 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
     }
     const silentMs = silentSinceMs(address);
     if (isWaiting) for (const { group } of deputies.of(address)) awaited.add(group);
-    awaitsAll ||= isWaiting && silentMs !== null && own?.isScheduled === true;
+    const isOwnWait = isWaiting && own?.isScheduled === true;
+    awaitsDeputies ||= isOwnWait;
+    awaitsAll ||= isOwnWait && silentMs !== null;
 
     const tasks = tasksFor(known, address, silentMs);
     if (tasks.probes) probes.push({ address, sinceMs: deputies.firstSilenceMs(address) ?? NEVER });
@@ -58,6 +62,7 @@ export function wantedOpinions(known: Knowledge, doubts: readonly Address[]): Wa
     own: wanted.filter((one) => one.address.family !== config.missingFamily && isUseful(one)),
     probes,
     awaited: awaitsAll ? null : awaited,
+    awaitsDeputies,
   };
 }
 
@@ -114,7 +119,9 @@ function renewalMs({ own, observations }: Address, nowMs: number): number {
 }
 
 /** The schedule repeats the polls of this monitor's own caches, so these only need an early one. */
-function isUseful({ address: { cache, family, own }, sinceMs }: WantedOpinion): boolean {
+function isUseful({ address: { cache, family, own, observations }, sinceMs }: WantedOpinion): boolean {
   if (!cache.families.includes(family)) return false;
-  return !isPolledLocally(cache.state) || (own?.sinceMs === null && own.atMs < sinceMs);
+  if (!isPolledLocally(cache.state)) return true;
+  // A slow answer decides once the wait is over, which may be before the first regular poll.
+  return own === null ? observations.some(isSlow) : own.sinceMs === null && own.atMs < sinceMs;
 }
