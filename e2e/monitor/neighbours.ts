@@ -81,7 +81,7 @@ export const COSTLY_KINDS: readonly CostlyKind[] = [
     caches: 20,
     format: 'astats',
     answer: counters(190_000),
-    notice: /take too much CPU time/,
+    notice: /too many statistics; only the first/,
   },
 ];
 
