@@ -47,6 +47,7 @@ function monitoringFor(t: TestContext, errors: string[] = [], lifetime = lifetim
       }),
       fill: (config) => config,
     },
+    host: { families: new Set(['ipv4', 'ipv6']) },
     fetchSnapshot: ignore,
     ownReport: assert.fail,
   });

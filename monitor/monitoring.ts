@@ -7,6 +7,7 @@ import type { MonitorContext, MonitorParts, OwnReport } from './fleet/context.ts
 import { DistributedMode } from './fleet/distributed-mode.ts';
 import { ExtraPolls } from './fleet/extra-polls.ts';
 import { LegacyMode } from './fleet/legacy-mode.ts';
+import { MemoryFile, SAVE_MS } from './fleet/memory-file.ts';
 import type { Mode, ShownGroups } from './fleet/mode.ts';
 import { MonitorFacts } from './fleet/monitor-facts.ts';
 import { Peering } from './fleet/peering/peering.ts';
@@ -29,12 +30,12 @@ import { type GateScope, ReadinessGate } from './peers/readiness-gate.ts';
 import type { CacheAccess } from './pipeline/cache-access.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
 import { HoldFile } from './pipeline/hold-file.ts';
-import { familiesOfHost } from './pipeline/host-families.ts';
 import { PollProcessor } from './pipeline/poll-processor.ts';
 import { ProtectionLoop } from './pipeline/protection-loop.ts';
 import { StatDemand } from './pipeline/stat-demand.ts';
 import { type PlanInput, planMonitoring } from './planning/plan.ts';
 import { EventLoopStalls } from './poll/event-loop-stalls.ts';
+import { OwnDelay } from './poll/own-delay.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
 import type { Statistics } from './stats/statistics.ts';
 import { SwitchedServices } from './stats/switched-services.ts';
@@ -48,6 +49,7 @@ export interface MonitoringOptions {
   readonly statistics: Statistics;
   /** Has the addresses and passwords that only this monitor knows. */
   readonly access: Pick<CacheAccess, 'names' | 'fill'>;
+  readonly host: { readonly families: ReadonlySet<Family> };
   readonly ownReport: () => OwnReport;
   /** Asks Traffic Ops early. */
   readonly fetchSnapshot: () => void;
@@ -61,6 +63,7 @@ export class Monitoring implements MonitorParts {
   readonly answering = new AnsweringCaches(this);
   /** Measured only with groups. */
   readonly stalls: EventLoopStalls;
+  readonly delay: OwnDelay;
   readonly statistics: Statistics;
   readonly peering: Peering;
   readonly olderPeers: OlderPeers;
@@ -77,6 +80,7 @@ export class Monitoring implements MonitorParts {
   readonly causes: CauseRecorder;
   readonly news: MonitorNews;
   readonly facts: MonitorFacts;
+  readonly #memory: MemoryFile;
   readonly #context: MonitorContext;
   readonly #options: MonitoringOptions;
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
@@ -95,6 +99,7 @@ export class Monitoring implements MonitorParts {
     this.#options = options;
     this.statistics = statistics;
     this.stalls = lifetime.own(new EventLoopStalls(systemTimers));
+    this.delay = lifetime.own(new OwnDelay());
     this.peering = new Peering(onEvent);
     this.olderPeers = new OlderPeers(this, logs.for('config'));
     this.combined = this.#newCombined();
@@ -109,6 +114,7 @@ export class Monitoring implements MonitorParts {
     const { mode, distributed, stalls } = this;
 
     this.gate = this.#newGate();
+    this.#memory = lifetime.own(new MemoryFile(this, () => settings().tmConfigBackupFile, logs.for('poll')));
     this.polling = lifetime.own(this.#newPolling());
     this.extraPolls = lifetime.own(
       new ExtraPolls({ ...context, gzip: this.polling.gzip, stalls, states, mode }),
@@ -226,6 +232,9 @@ export class Monitoring implements MonitorParts {
   async start(): Promise<void> {
     this.causes.starts.started();
     await this.protectionLoop.start(this.#context.lifetime);
+    await this.#memory.read();
+    this.#context.lifetime.every(SAVE_MS, () => void this.#memory.save());
+    this.delay.start();
     await this.mode.start();
   }
 
@@ -294,7 +303,7 @@ export class Monitoring implements MonitorParts {
         snapshot: monitoring === current.monitoring ? current : { ...current, monitoring },
         settings: this.statDemand.settingsFor(monitoring),
         self: this.self,
-        hostFamilies: familiesOfHost(),
+        hostFamilies: this.#options.host.families,
         olderPeers: this.olderPeers.names,
         assignment,
       });
@@ -325,6 +334,7 @@ export class Monitoring implements MonitorParts {
     this.extraPolls.apply(caches);
     // This recounts the delivery services, so the statistics must have their config by now.
     mode.apply(plan, newNames, nowMs);
+    this.#memory.restore();
     this.snapshots.connect(plan);
     this.#followHosts(caches, targets);
     this.gate.update();

@@ -8,12 +8,15 @@ import { validityProblem } from '../common/traffic-ops/client-certificate.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { cdnFileName, keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
 import type { MonitorContext } from './fleet/context.ts';
+import { LegacyMode } from './fleet/legacy-mode.ts';
 import { CertificateFiles } from './fleet/sites/certificate-files.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Monitoring } from './monitoring.ts';
 import { CacheAccess } from './pipeline/cache-access.ts';
 import { DiskWatch } from './pipeline/disk-watch.ts';
+import { forHost } from './pipeline/host-families.ts';
+import { HostWatch } from './pipeline/host-watch.ts';
 import { ChangeNotifications, SITE_RECENT_MS } from './serve/change-notifications.ts';
 import { EventStream } from './serve/events.ts';
 import { readStaticPages, type StaticPages } from './serve/http/static-pages.ts';
@@ -46,16 +49,19 @@ export class TrafficMonitor {
   });
   /** Null without the key `site`. */
   readonly #siteFiles: CertificateFiles | null;
-  #settings: Settings;
+  readonly #host: HostWatch;
+  /** The settings as the files have them. */
+  #stated: Settings;
   #errors = 0;
   #isDraining = false;
 
   constructor(settings: Settings, identity: Identity, logs: MonitorLogs) {
-    this.#settings = settings;
+    this.#stated = settings;
     this.#logs = logs;
     this.#events = new EventRing(settings.monitor.maxEvents);
     this.#eventStream = new EventStream(this.#events, identity.startedMs.toString(36));
     const lifetime = this.#lifetime;
+    this.#host = new HostWatch(lifetime, logs.for('poll'), () => this.monitoring.applyAgain());
     lifetime.own(this.#disk);
     this.#access = new CacheAccess({
       settings: () => this.#settings.monitor,
@@ -86,7 +92,7 @@ export class TrafficMonitor {
     this.#credentials = new CredentialFiles({
       inUse: () => this.#settings.ops,
       onChange: (ops) => {
-        this.#settings = { ...this.#settings, ops };
+        this.#stated = { ...this.#stated, ops };
         this.#snapshots.reconfigure();
       },
       log: logs.for('traffic-ops'),
@@ -112,13 +118,13 @@ export class TrafficMonitor {
 
   /** Applies new settings and keeps all states. If it throws, the old settings stay in use. */
   async reload(settings: Settings): Promise<void> {
-    const key = keyNeedingRestart(this.#settings, settings);
+    const key = keyNeedingRestart(this.#stated, settings);
     if (key !== null) throw new Error(`${key} cannot be changed while the monitor runs; restart it`);
     checkReplacement(this.#settings.ops.clientCertificate, settings.ops.clientCertificate, validityProblem);
     if (settings.monitor.site !== null) await this.#siteFiles?.checkReload(settings.monitor.site);
     this.#logs.reopen(settings.monitor.logs, settings.monitor.logFormat);
     await this.#serving.listen(settings, await this.#pages(settings));
-    this.#settings = settings;
+    this.#stated = settings;
     this.#events.setLimit(settings.monitor.maxEvents);
     this.#serving.sendMetrics(settings);
     await this.#access.reload();
@@ -193,6 +199,7 @@ export class TrafficMonitor {
       },
       onSnapshot: async (received) => {
         await this.#access.names.followCaches(received.snapshot.monitoring);
+        await this.#host.follow(this.#access.fill(received.snapshot.monitoring));
         this.monitoring.receive(received);
       },
       onFeedEvent: (event) => this.monitoring.causes.feedEvent(event),
@@ -221,6 +228,7 @@ export class TrafficMonitor {
     return new Monitoring(context, {
       version: identity.version,
       access: this.#access,
+      host: this.#host,
       statistics: new Statistics(context.self, context.onEvent, historyBytes),
       fetchSnapshot: () => this.#snapshots.feed.pollSoon(),
       ownReport: () => ({
@@ -256,6 +264,11 @@ export class TrafficMonitor {
     return readStaticPages(monitor.staticFileDir, (message) => this.#error('serve', message));
   }
 
+  get #settings(): Settings {
+    const monitor = forHost(this.#stated.monitor, this.#host.families);
+    return monitor === this.#stated.monitor ? this.#stated : { ...this.#stated, monitor };
+  }
+
   /** Returns the settings with the `statPolling` of the current plan, which may be on demand. */
   #settingsInForce(): Settings {
     const { monitor } = this.#settings;
@@ -274,6 +287,8 @@ export class TrafficMonitor {
       combined: monitoring.combined,
       outliers: monitoring.protectionLoop.outliers,
       peering: monitoring.peering,
+      network: monitoring.mode,
+      legacy: monitoring.mode instanceof LegacyMode ? monitoring.mode : null,
       groups: monitoring.distributed,
       get otherMonitors() {
         return monitoring.distributed?.exchange?.isOn ? monitoring.distributed.exchange : null;

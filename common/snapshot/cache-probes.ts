@@ -1,7 +1,7 @@
 import { POLLING_FORMATS } from '../traffic-ops/cache-probes.ts';
 import { cacheUrl, healthTemplate } from './health-url.ts';
 import type { CacheServer, Profile, ServiceUrl } from './monitoring.ts';
-import { type Family, POLLING_PROTOCOLS, type PollingProtocol } from './polling-protocols.ts';
+import { type Family, onlyFamily, POLLING_PROTOCOLS, type PollingProtocol } from './polling-protocols.ts';
 import { findServiceAddresses, type ServiceAddresses } from './service-addresses.ts';
 
 /** One way to poll a cache. If a cache has several probes, they alternate. */
@@ -94,7 +94,7 @@ export function pollingProblem(
 
 /** A family is polled only if it counts for availability (D20) and the cache has an address in it (D19). */
 function familiesToPoll(addresses: ServiceAddresses, protocol: PollingProtocol): readonly Family[] {
-  const { only } = POLLING_PROTOCOLS[protocol];
+  const only = onlyFamily(protocol, { hasIpv4: addresses.ipv4 !== null, hasIpv6: addresses.ipv6 !== null });
   return FAMILIES.filter((family) => addresses[family] !== null && (only ?? family) === family);
 }
 

@@ -2,7 +2,7 @@ export type Family = 'ipv4' | 'ipv6';
 
 /**
  * The IP families used for polling. `both` alternates between the families that a cache has. `ipv4forboth`
- * polls over IPv4 only and applies the result to IPv6 too.
+ * polls over IPv4 and applies the result to IPv6 too.
  */
 export type PollingProtocol = 'both' | 'ipv4only' | 'ipv6only' | 'ipv4forboth' | 'ipv6forboth';
 
@@ -11,6 +11,16 @@ interface Rule {
   readonly only: Family | null;
   /** True if the result for one family also applies to the other. */
   readonly appliesToBoth: boolean;
+}
+
+/** Returns the only family over which a cache is polled, or null for all that it has. */
+export function onlyFamily(
+  protocol: PollingProtocol,
+  { hasIpv4, hasIpv6 }: Readonly<Record<'hasIpv4' | 'hasIpv6', boolean>>,
+): Family | null {
+  const { only, appliesToBoth } = POLLING_PROTOCOLS[protocol];
+  // A cache with one family has no result that could apply to it.
+  return appliesToBoth && !(hasIpv4 && hasIpv6) ? null : only;
 }
 
 /** The first three are the Go monitor's; the last two are additions (D144). */

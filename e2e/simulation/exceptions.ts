@@ -166,7 +166,12 @@ export const FAULT_EXCEPTIONS: readonly Exception[] = [
         !truth.reaches(other, cache) &&
         neighboursOf(truth, cache).some((neighbour) => truth.reaches(other, neighbour));
       const failing = others.filter(reachesOnlyNeighbours);
-      return isPolled(one) && !truth.hasOwner(cache, one.monitor) && failing.length >= SECOND_OPINIONS;
+      return (
+        !truth.isLegacyFleet &&
+        isPolled(one) &&
+        !truth.hasOwner(cache, one.monitor) &&
+        failing.length >= SECOND_OPINIONS
+      );
     },
   },
   {
@@ -196,7 +201,7 @@ export const FAULT_EXCEPTIONS: readonly Exception[] = [
     end: 'the failover time is over',
     applies: (one) => {
       const { truth, monitor, cache } = one;
-      const isBeforeFailover = truth.calmMs < truth.cdn.rules.groupFailoverMs;
+      const isBeforeFailover = !truth.isLegacyFleet && truth.calmMs < truth.cdn.rules.groupFailoverMs;
       const wasOverloaded = cache.wasStrained && truth.healthOf(cache) !== 'dead';
       return isPolled(one) && isBeforeFailover && wasOverloaded && !truth.hasOwner(cache, monitor);
     },
@@ -208,6 +213,7 @@ export const FAULT_EXCEPTIONS: readonly Exception[] = [
     end: 'the upgrade is finished',
     applies: (one) => {
       const { truth, heard, cache, family } = one;
+      if (truth.isLegacyFleet) return false;
       const owners = heard.filter(({ group }) => group === truth.ownerOf(cache));
       if (owners.some((other) => !isCurrent(other) && !knowsCache(truth, other, cache))) return true;
       const reaching = heard.filter((other) => truth.reaches(other, cache, family));
@@ -252,7 +258,7 @@ export const REFUSALS: readonly Exception[] = [
     ground: 'an older monitor',
     harm: 'stale',
     end: 'the upgrade is finished',
-    applies: ({ monitor }) => !isCurrent(monitor),
+    applies: ({ truth, monitor }) => truth.isOlder(monitor),
   },
 ];
 
@@ -323,7 +329,9 @@ function outside({
 
 /** Returns true if a monitor that this one cannot reach still reaches it, so that one's place is not dead. */
 const isAskedByUnheard = ({ truth, monitor, heard }: Situation): boolean =>
-  truth.running.some((one) => isCurrent(one) && !heard.includes(one) && truth.cdn.canConnect(one, monitor));
+  truth.running.some(
+    (one) => !truth.isOlder(one) && !heard.includes(one) && truth.cdn.canConnect(one, monitor),
+  );
 
 function mayLackUplink(one: Situation): boolean {
   const { truth, monitor, heard, family } = one;

@@ -242,7 +242,8 @@ export class Judge {
     const isUsual =
       check !== 'minimum' &&
       !setsProtection(rules.protection) &&
-      Object.keys({ ...rules.modes, ...rules.pollingProtocols }).length === 0 &&
+      (truth.isLegacyFleet || Object.keys(rules.modes).length === 0) &&
+      Object.keys(rules.pollingProtocols).length === 0 &&
       packetLoss + uplinkLoss.size === 0 &&
       !truth.hasStalled(SETTLING_MS) &&
       !cache.wasStrained;
@@ -253,7 +254,10 @@ export class Judge {
       .answering([situation.monitor], family)
       .some((one) => one.cachegroup === cache.cachegroup);
     const places = monitors.map(({ place }) => place);
-    const farthestMs = Math.max(...places.flatMap((a) => places.map((b) => this.#cdn.roundTripMs(a, b))));
+    // The delays of two busy hosts are a part of each round trip between them.
+    const farthestMs =
+      Math.max(...places.flatMap((a) => places.map((b) => this.#cdn.roundTripMs(a, b)))) +
+      2 * Math.max(0, ...Object.values(rules.delaysMs));
     // A poll, its timeout, and the wait for second opinions. Connections and news cost round trips.
     const neededMs =
       rules.families.length * rules.intervalMs + rules.timeoutMs + SECOND_OPINION_MS + 10 * farthestMs;
@@ -300,7 +304,7 @@ export class Judge {
 
   /** An older monitor keeps its own rules, so it is right only while it sees all caches and, for Go, all monitors. */
   #isJudged(monitor: SimulatedMonitor): boolean {
-    if (monitor.mode !== 'go') return monitor.mode === 'distributed' || this.#seesAll(monitor);
+    if (monitor.mode !== 'go') return !this.truth.isOlder(monitor) || this.#seesAll(monitor);
     return this.#cdn.caches.every((cache) => this.truth.hasOwner(cache, monitor));
   }
 

@@ -32,7 +32,7 @@ export function settingsOf(rules: Rules, { name, group, mode }: WorldMonitor): S
     short_hostname_override: name,
     static_file_dir: '/ui',
     stat_polling: rules.hasStatPolls,
-    cache_polling_protocol: rules.pollingProtocols[group] ?? 'both',
+    cache_polling_protocol: rules.pollingProtocols[group],
     peer_optimistic_quorum_min: rules.quorum,
     health_protocol: rules.protocol,
     second_opinion_ms: mode === 'go' ? 0 : rules.secondOpinionMs,

@@ -7,6 +7,8 @@ import { NO_DEFAULTS, type Rules } from './world.ts';
 export const KINDS = [
   'sequences',
   'crashes',
+  'legacy',
+  'busy',
   'groups',
   'sites',
   'mixed',

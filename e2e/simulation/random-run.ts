@@ -43,8 +43,14 @@ export async function runSeed(kind: Kind, seed: number): Promise<RunResult> {
 type Run = (fail: Fail) => Promise<RunResult['counts']>;
 
 function draw(kind: Kind, seed: number): [Pick<RandomFaults, 'cdn' | 'timeline'>, Run] {
-  if (kind === 'sequences' || kind === 'crashes' || kind === 'peaks') {
-    const sequence = kind === 'peaks' ? new RandomPeaks(seed) : new RandomSequence(seed, kind === 'crashes');
+  if (
+    kind === 'sequences' ||
+    kind === 'crashes' ||
+    kind === 'legacy' ||
+    kind === 'busy' ||
+    kind === 'peaks'
+  ) {
+    const sequence = kind === 'peaks' ? new RandomPeaks(seed) : new RandomSequence(seed, kind);
     return [sequence, (fail) => playSequence(sequence, fail)];
   }
   if (kind === 'outages') {

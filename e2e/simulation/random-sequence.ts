@@ -4,6 +4,7 @@ import { integerBetween, type Random, seededRandom } from '../../sim/seeded-rand
 import { SETTLING_MS } from './exceptions.ts';
 import { perhapsWithoutDefaults, pick } from './random-cdn.ts';
 import { crashes } from './random-crashes.ts';
+import { onBusyHosts, withLegacyMonitors } from './random-hosts.ts';
 import { ask } from './router.ts';
 import { change, replace, starve } from './scenarios.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
@@ -48,6 +49,12 @@ function drawOptions(random: Random): CdnOptions {
   };
 }
 
+const asDrawn = (options: CdnOptions, _random: Random): CdnOptions => options;
+
+const FLEETS = { sequences: asDrawn, crashes: asDrawn, legacy: withLegacyMonitors, busy: onBusyHosts };
+
+export type SequenceKind = keyof typeof FLEETS;
+
 export class RandomSequence {
   readonly cdn: SimulatedCdn;
   readonly timeline: Timeline;
@@ -59,20 +66,19 @@ export class RandomSequence {
   readonly #groups: SimulatedCdn['document']['groups'];
   #drained = new Map<SimulatedCache['name'], 'ADMIN_DOWN'>();
   #date = FIRST_SNAPSHOT.date;
-  readonly #hasCrashes: boolean;
+  readonly #kind: SequenceKind;
 
-  /** @param hasCrashes true if most faults are to close connections */
-  constructor(seed: number, hasCrashes = false) {
+  constructor(seed: number, kind: SequenceKind) {
     const random = seededRandom(seed);
     const options = {
-      ...perhapsWithoutDefaults(drawOptions(random), seed),
-      ...(hasCrashes && random() < 0.3 && { hasServiceUrl: true }),
+      ...FLEETS[kind](perhapsWithoutDefaults(drawOptions(random), seed), random),
+      ...(kind === 'crashes' && random() < 0.3 && { hasServiceUrl: true }),
     };
     const cdn = new SimulatedCdn({ ...options, seed: ~seed, snapshotIntervalMs: 5000 });
     this.cdn = cdn;
     this.random = random;
     this.timeline = new Timeline(cdn.clock);
-    this.#hasCrashes = hasCrashes;
+    this.#kind = kind;
     this.#groups = cdn.document.groups;
     cdn.keepsDisks = true;
     cdn.deadMonitorsRefuse = random() < 0.3;
@@ -172,7 +178,7 @@ export class RandomSequence {
       () => this.#uplinks.delete(place),
       thenMs,
     ];
-    if (this.#hasCrashes && random() < 0.6)
+    if (this.#kind === 'crashes' ? random() < 0.6 : this.#kind === 'legacy' && random() < 0.1)
       return crashes(cdn, random, { start: uplink('blocked by its firewall'), end: returns() });
     const powerLoss: Step = [
       `${place} loses power`,
@@ -258,6 +264,8 @@ export class RandomSequence {
     const [first, ...others] = this.#groups;
     const last = others.pop();
     if (first === undefined || last === undefined || cdn.rules.groupsPerSite > 0) return [];
+    // Monitors in legacy mode have no assignment.
+    if (cdn.modeOf(last.members[0]?.name ?? '') === 'legacy') return [];
     const apply = (): void => {
       const isRetired = cdn.document.groups.length === this.#groups.length;
       const merged = { ...first, cachegroups: [...first.cachegroups, ...last.cachegroups] };

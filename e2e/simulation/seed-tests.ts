@@ -7,6 +7,8 @@ import { runSeed } from './random-run.ts';
 export const SAMPLE: Readonly<Record<Kind, number>> = {
   sequences: 3,
   crashes: 2,
+  legacy: 1,
+  busy: 1,
   groups: 2,
   sites: 2,
   mixed: 4,

@@ -53,6 +53,9 @@ const RULES: Rules = {
   modes: {},
   isGoInLegacyMode: false,
   unguarded: [],
+  delaysMs: {},
+  throttled: [],
+  statesPlaces: false,
   clockErrorMs: 3_600_000,
 };
 
@@ -89,6 +92,7 @@ export class SimulatedCdn implements NetworkWorld {
   canConnect: NetworkWorld['canConnect'] = () => true;
   reachesTrafficOps: NetworkWorld['reachesTrafficOps'] = () => true;
   pathOf: NetworkWorld['pathOf'] = () => 'open';
+  hostError: NetworkWorld['hostError'] = () => null;
   congestionMs: NetworkWorld['congestionMs'] = () => 0;
   /** Null saves time in a large CDN. */
   onVerdict: NetworkWorld['onVerdict'] = () => {};

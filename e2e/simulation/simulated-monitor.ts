@@ -18,6 +18,8 @@ export interface MonitorWorld extends World {
   readonly deadMonitorsRefuse: boolean;
   /** Called when the availability that a monitor would serve changes. */
   readonly onVerdict: ((monitor: SimulatedMonitor, cache: CacheName, isAvailable: boolean) => void) | null;
+  /** Returns the code of the error with which a monitor's host fails to connect, or null if it can send. */
+  hostError(from: SimulatedMonitor, address: string): string | null;
   connect(from: SimulatedMonitor, host: string, port: number, client: Endpoint): Connection;
 }
 
@@ -63,7 +65,12 @@ export class SimulatedMonitor implements WorldMonitor {
     const { files, offsetMs } = earlier?.options ?? fresh;
     const machine = new Machine({
       ...{ clock, random, files, offsetMs },
-      hasIpv6: rules.pollingProtocols[group] !== 'ipv4forboth',
+      hostError: (address) =>
+        rules.pollingProtocols[group] === 'ipv4forboth' && address.includes(':')
+          ? 'EADDRNOTAVAIL'
+          : world.hostError(this, address),
+      delayMs: rules.delaysMs[name] ?? 0,
+      isThrottled: rules.throttled.includes(name),
       connect: (host, port, client) => world.connect(this, host, port, client),
       onIdle: () => this.#tellVerdicts(),
     });
@@ -112,9 +119,7 @@ export class SimulatedMonitor implements WorldMonitor {
   /** The reason why routers get 503, or null. */
   get refusal(): string | null {
     const { monitoring } = this;
-    return this.machine.read(
-      () => monitoring.gateClosedReason() ?? monitoring.distributed?.blindness.reason ?? null,
-    );
+    return this.machine.read(() => monitoring.gateClosedReason() ?? monitoring.mode.refusal);
   }
 
   /** True if routers get an answer. */

@@ -37,6 +37,8 @@ const API_ROUTES = /^\/api\//;
 const NEW_ROUTES = /^\/api\/(?!crconfig-history|monitor-config)/;
 const GO_PAGE = response(200, '<!DOCTYPE html>\n', 'Content-Type: text/html');
 
+const FINDINGS_LINE = new RegExp(`${FINDINGS_HEADER}: .*\r\n`);
+
 const HISTORY_ROUTE = /^\/api\/history/;
 
 /** Leads each connection of a monitor to a cache, another monitor, a site's balancer or Traffic Ops, and counts. */
@@ -178,7 +180,7 @@ const withoutFindings =
   (connection) => {
     const server = accept(connection);
     const strip = (bytes: Buffer): Buffer =>
-      Buffer.from(bytes.toString('latin1').replace(`${FINDINGS_HEADER}: 1\r\n`, ''), 'latin1');
+      Buffer.from(bytes.toString('latin1').replace(FINDINGS_LINE, ''), 'latin1');
     return (packet) => server(typeof packet === 'string' ? packet : strip(packet));
   };
 

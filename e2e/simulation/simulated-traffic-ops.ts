@@ -11,6 +11,7 @@ import {
   NEW_PATH,
   NO_DEFAULTS,
   PORTS,
+  placeOf,
   type Rules,
   type SimulatedSnapshot,
   type World,
@@ -90,6 +91,20 @@ export class SimulatedTrafficOps {
     return { contentServers: Object.fromEntries(servers), stats: { CDN_name: CDN, date: snapshot.date } };
   }
 
+  /** Each place is a city of its own. */
+  #truePlaces(): readonly object[] {
+    const { rules, document } = this.#world;
+    const places = new Map([
+      ...document.groups.map(({ name }) => [`${name}-monitors`, placeOf(rules, name)] as const),
+      ...this.#caches.map(({ firstCachegroup, place }) => [firstCachegroup, place] as const),
+    ]);
+    const cities = [...new Set(places.values())];
+    return Array.from(places, ([name, place]) => ({
+      name,
+      coordinates: { latitude: 10, longitude: 5 * cities.indexOf(place) },
+    }));
+  }
+
   /** The groups lie on the equator in their order, each with its cachegroups. */
   #monitoring(snapshot: SimulatedSnapshot, mode: Mode): object {
     const { groups } = this.#world.document;
@@ -103,19 +118,19 @@ export class SimulatedTrafficOps {
         coordinates: { latitude: 0, longitude: 1 + index },
       }));
     });
-    const monitors = groups.flatMap(({ name: cachegroup, members }) =>
+    const monitors = groups.flatMap(({ name: group, members }) =>
       members.map(({ name, host, port }) => ({
         hostname: name,
         fqdn: host,
         port,
-        cachegroup,
+        cachegroup: `${group}-monitors`,
         status: 'ONLINE',
       })),
     );
     return {
       trafficServers: this.#servers(snapshot),
       trafficMonitors: mode === 'reference' ? [] : monitors,
-      cacheGroups: places,
+      cacheGroups: this.#world.rules.statesPlaces ? this.#truePlaces() : places,
       profiles: [
         { name: 'EDGE', type: 'EDGE', parameters: this.#cacheParameters(protection, snapshot.pollingPath) },
         ...(snapshot.edits

@@ -50,6 +50,16 @@ export class Truth {
     return this.cdn.clock.nowMs - this.changedMs;
   }
 
+  /** True if all monitors are in legacy mode without a quorum. They are then judged like groups, and each owns all caches. */
+  get isLegacyFleet(): boolean {
+    return this.cdn.rules.quorum === 0 && this.cdn.monitors.every(({ mode }) => mode === 'legacy');
+  }
+
+  /** Returns true for a Go monitor, or one in legacy mode beside groups or Go monitors. */
+  isOlder({ mode }: SimulatedMonitor): boolean {
+    return mode !== 'distributed' && !this.isLegacyFleet;
+  }
+
   /** Looks at the world again. */
   update(): void {
     const { cdn } = this;
@@ -191,7 +201,9 @@ export class Truth {
 
   /** Returns true if all monitors of a cache's owner run and reach it, and this monitor hears them. */
   hasOwner(cache: SimulatedCache, monitor: SimulatedMonitor): boolean {
-    const owners = this.cdn.monitors.filter(({ group }) => group === this.ownerOf(cache));
+    const owners = this.cdn.monitors.filter(
+      ({ group }) => this.isLegacyFleet || group === this.ownerOf(cache),
+    );
     const heard = this.heardBy(monitor);
     return owners.length > 0 && owners.every((one) => heard.includes(one) && this.reaches(one, cache));
   }

@@ -44,6 +44,12 @@ export interface Rules extends Omit<VerdictRules, 'longestTimeoutMs'> {
   readonly isGoInLegacyMode: boolean;
   /** The monitors that hold no snapshot back, like Go's. */
   readonly unguarded: readonly string[];
+  /** How late each monitor on a busy host sees every event. */
+  readonly delaysMs: Readonly<Record<string, number>>;
+  /** The monitors that a CPU limit throttles. */
+  readonly throttled: readonly string[];
+  /** True if the snapshot has true coordinates for all cachegroups and monitors. It does not go with sites. */
+  readonly statesPlaces: boolean;
   /** Each monitor's clock is wrong by up to this much. */
   readonly clockErrorMs: number;
 }

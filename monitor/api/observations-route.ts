@@ -277,7 +277,11 @@ export const observations = object(
     uplink: about(
       object(
         {},
-        { name: string('Its key `uplink`.'), sharedWith: list(string(), 'The groups that share it.') },
+        {
+          name: string('Its key `uplink`.'),
+          sharedWith: list(string(), 'The groups that share it.'),
+          delayMs: natural('How late its host lets it respond.'),
+        },
       ),
       "The sender's uplink. Only in whole reports.",
     ),

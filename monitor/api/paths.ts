@@ -14,6 +14,10 @@ export const RAW_VERDICTS = '/publish/CrStates?raw';
 /** Asks for findings in `/publish/CrStates`. It is a header, so that the URL stays that of the Go monitor. */
 export const FINDINGS_HEADER = 'tm-findings';
 
+/** The value that a monitor gives that header. It shows a peer that the monitor is running. */
+export const senderText = (cdn: string, monitor: string): string =>
+  new URLSearchParams({ cdn, monitor }).toString();
+
 /** The routes that a Go monitor lacks. One in legacy mode has only some. */
 const IN_BOTH_MODES = [HISTORY_ROUTE, SNAPSHOT_STATE_ROUTE, SECOND_OPINION_ROUTE];
 export const OPTIONAL_ROUTES = [OBSERVATIONS_ROUTE, ...IN_BOTH_MODES];

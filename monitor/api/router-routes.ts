@@ -2,7 +2,19 @@
 import { endpoint, findings } from './observations-route.ts';
 import { flag, json, NO_QUORUM, NOT_READY, query, type RouteDescription } from './operation.ts';
 import { FINDINGS_HEADER } from './paths.ts';
-import { about, anything, boolean, dateTime, list, map, named, object, string, timeMs } from './shapes.ts';
+import {
+  about,
+  anything,
+  boolean,
+  dateTime,
+  list,
+  map,
+  named,
+  object,
+  string,
+  type TypeOf,
+  timeMs,
+} from './shapes.ts';
 import { stay } from './shared-schemas.ts';
 
 const cacheState = named(
@@ -27,11 +39,25 @@ const serviceState = named(
   object({ disabledLocations: list(string(), 'Always empty.'), isAvailable: boolean() }),
 );
 
+export const peerUplink = object(
+  { near: list(string(), 'The cachegroups that are near the sender.') },
+  {
+    name: string('Its key `uplink`.'),
+    lacks: string(
+      '`ipv4` or `ipv6` if its host cannot send in that family, whose flags then repeat the other.',
+    ),
+  },
+);
+
+export type PeerUplink = TypeOf<typeof peerUplink>;
+
 const crStates = object(
   { caches: map(cacheState, 'By host name.'), deliveryServices: map(serviceState, 'By XML ID.') },
   {
     stays: list(stay, 'Only with `raw` in legacy mode, and only if there are any.'),
     timeMs: timeMs("Only with `stays`: the sender's time"),
+    cdn: string("Only with `TM-Findings`: the sender's CDN."),
+    uplink: about(peerUplink, 'Only with `raw` and `TM-Findings` in legacy mode.'),
     hasDefaults: boolean(
       'Only with `TM-Findings`. Peers apply the default protections only while all monitors send it.',
     ),
@@ -46,9 +72,15 @@ export const routerRoutes: readonly RouteDescription[] = [
     description:
       'Combines the verdicts of this monitor, its peers and other groups. Requests never queue behind those for other routes.',
     parameters: [
-      flag('raw', "Only this monitor's own verdicts, without peers and minimums. It needs no quorum."),
+      flag(
+        'raw',
+        "Only this monitor's own verdicts, without peers, minimums and last known states. It needs no quorum.",
+      ),
       flag('local', "In distributed mode, only the caches that this monitor's group polls."),
-      { ...query(FINDINGS_HEADER, 'Any value adds `findings`. Peers send it.'), in: 'header' },
+      {
+        ...query(FINDINGS_HEADER, 'Any value adds `findings`. Peers send their CDN and name.'),
+        in: 'header',
+      },
     ],
     body: json(named('CrStates', crStates)),
     hasEtag: true,

@@ -122,12 +122,12 @@ export const logLocation = (initialText: string, doc: KeyDoc): Key<LogLocation> 
     as: locationOf,
   });
 
-/** Case-insensitive. It refuses null, as in the Go monitor. */
-export const protocol = (initial: PollingProtocol, doc: KeyDoc): Key<PollingProtocol> => ({
+/** Case-insensitive. It refuses null, as in the Go monitor. Its value is null if the key is absent. */
+export const protocol = (doc: KeyDoc): Key<PollingProtocol | null> => ({
   ...doc,
   type: 'string',
-  initial,
-  initialText: initial,
+  initial: null,
+  initialText: 'both',
   names: PROTOCOLS,
   rule: '"both", "ipv4only", "ipv6only", "ipv4forboth" or "ipv6forboth", in any case',
   read: (value) => PROTOCOLS.find((name) => typeof value === 'string' && value.toLowerCase() === name),

@@ -76,10 +76,10 @@ export const MONITOR_KEYS = {
     meaning: 'The key of `cache_polling_cert_file`, unless that file has it.',
     isNew: true,
   }),
-  cache_polling_protocol: protocol('both', {
+  cache_polling_protocol: protocol({
     meaning:
-      'IP family for polling caches: `both` (alternating), `ipv4only`, `ipv6only`, `ipv4forboth` or `ipv6forboth`. Caches are unavailable over an unpolled family, so routers answer no DNS queries for it. `…forboth` applies one result to both families, for monitors whose network lacks one.',
-    inGo: '`…forboth` is refused.',
+      'IP family for polling caches: `both` (alternating), `ipv4only`, `ipv6only`, `ipv4forboth` or `ipv6forboth`. With `…only`, caches are unavailable over the other family, so routers answer no DNS queries for it. `…forboth` applies one result to both families. Unset, it is `both`, or `…forboth` while [the host lacks a family](../internals/own-network.md#a-missing-ip-family).',
+    inGo: '`…forboth` is refused, and unset is `both`.',
   }),
   cache_polling_secrets_dir: optionalString({
     type: 'path',

@@ -90,7 +90,9 @@ export const settingsOf = (values: MonitorValues) => ({
   cachePollingCaFile: values.cache_polling_ca_file,
   cachePollingCertFile: values.cache_polling_cert_file,
   cachePollingKeyFile: values.cache_polling_key_file,
-  cachePollingProtocol: values.cache_polling_protocol,
+  cachePollingProtocol: values.cache_polling_protocol ?? 'both',
+  /** False if the protocol may follow what the host can send. */
+  statesPollingProtocol: values.cache_polling_protocol !== null,
   cachePollingSecretsDir: values.cache_polling_secrets_dir,
   crConfigBackupFile: values.crconfig_backup_file,
   tmConfigBackupFile: values.tmconfig_backup_file,

@@ -12,6 +12,7 @@ import type { ReadinessGate } from '../peers/readiness-gate.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
+import type { OwnDelay } from '../poll/own-delay.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { MemberReport } from './assignment/member-lease.ts';
 import type { ExtraPolls } from './extra-polls.ts';
@@ -46,6 +47,7 @@ export interface MonitorContext {
  */
 export interface MonitorParts {
   readonly stalls: EventLoopStalls;
+  readonly delay: Pick<OwnDelay, 'ms'>;
   readonly states: CacheStates;
   readonly combined: CombinedStates;
   readonly statistics: Statistics;

@@ -46,6 +46,7 @@ const TICK_INTERVAL_MS = 1000;
 /** Creates and connects the parts that distributed mode adds. See docs/concepts/distributed-mode.md. */
 export class DistributedMode implements Mode, GroupNews, Actors {
   readonly decider: VerdictLoop;
+  readonly verdicts: VerdictLoop;
   readonly links: Links;
   readonly sources: AssignmentSources;
   readonly addresses: MemberAddresses;
@@ -64,16 +65,12 @@ export class DistributedMode implements Mode, GroupNews, Actors {
 
   constructor(context: MonitorContext, parts: MonitorParts) {
     const { self, settings, siteFiles, logs, lifetime } = context;
-    const { states, combined, stalls, moved, statistics } = parts;
+    const { states, combined, stalls, delay, moved, statistics } = parts;
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     const log = logs.for('groups');
     const machine = new StateMachine(self);
     const verdicts = new VerdictLoop({
-      ...context,
-      states,
-      combined,
-      stalls,
-      machine,
+      ...{ ...context, states, combined, stalls, delay, machine },
       isShared: !isDeveloperMonitor,
       actors: this,
     });
@@ -86,7 +83,7 @@ export class DistributedMode implements Mode, GroupNews, Actors {
     this.#context = context;
     this.parts = parts;
     this.log = log;
-    this.decider = verdicts;
+    this.decider = this.verdicts = verdicts;
     this.links = lifetime.own(links);
     this.values = new ValuesExchange({ self, links, parts, verdicts, now: monotonicNow });
     this.reports = new ReportExchange({
@@ -269,13 +266,16 @@ export class DistributedMode implements Mode, GroupNews, Actors {
     return this.known.network.cutOffReason(monotonicNow());
   }
 
-  get blindness(): Verdicts['known']['blindness'] {
-    return this.known.blindness;
+  get refusal(): string | null {
+    return this.known.blindness.reason;
   }
 
-  /** A monitor that is cut off cannot take over the caches of others. */
-  get isCutOff(): boolean {
-    return this.cutOffReason !== null;
+  get uplinkProblem(): string | null {
+    return this.known.blindness.uplinkProblem;
+  }
+
+  get isImpaired(): boolean {
+    return (this.cutOffReason ?? this.refusal ?? this.uplinkProblem) !== null;
   }
 
   /** Answers a request to `/api/observations`. Returns null until there is a plan. */
@@ -283,7 +283,6 @@ export class DistributedMode implements Mode, GroupNews, Actors {
     return this.reports.answer(request, sender);
   }
 
-  /** Returns true if no monitor can confirm the verdict on a cache now. */
   isUnknown(cache: CacheName): boolean {
     return this.known.caches.isUnknown(cache);
   }
@@ -380,7 +379,8 @@ export class DistributedMode implements Mode, GroupNews, Actors {
     this.peering.states.expire(monotonicNow(), nowMs);
     this.parts.peering.expire();
     this.#sites?.logChanges(nowMs);
-    if (this.isCutOff) return;
+    // A monitor that is cut off cannot take over the caches of others.
+    if (this.cutOffReason !== null) return;
     const before = this.ownership.takeovers.current;
     const { hasChanged, overdue } = this.ownership.tick();
     if (overdue.length > 0) this.log.warning(overdueWarning(overdue));

@@ -7,6 +7,7 @@ import { monotonicNow } from '../../common/time.ts';
 import type { RemotePollResult } from '../api/monitor-routes.ts';
 import { LocalPolls, type PollResults } from '../health/local-polls.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { isStuck } from '../health/response.ts';
 import type { PollEvaluation } from '../health/verdict.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import type { Decider } from '../peers/decider.ts';
@@ -159,8 +160,10 @@ export class ExtraPolls {
       this.total++;
       this.#poll(entry, Math.min(entry.target.timeoutMs, Math.max(withinMs, MIN_TIMEOUT_MS)));
     }
-    return entry.finished.then(
-      (poll) => poll && answerFor(entry.monitored, poll.evaluation, poll.result.outcome),
+    return entry.finished.then((poll) =>
+      poll === null || isStuck(responseOf(poll.result))
+        ? null
+        : answerFor(entry.monitored, poll.evaluation, poll.result.outcome),
     );
   }
 
@@ -252,7 +255,7 @@ export class ExtraPolls {
       this.#running--;
       entry.isRunning = false;
       const evaluation = polls.record(monitored, poll);
-      resolve(isOwnFault(result.outcome) ? null : { evaluation, result, endMs: poll.monotonicMs });
+      resolve(isEvicted(result.outcome) ? null : { evaluation, result, endMs: poll.monotonicMs });
     };
     send();
   }
@@ -276,9 +279,8 @@ export class ExtraPolls {
   }
 }
 
-const isOwnFault = (outcome: FetchOutcome): boolean =>
-  outcome.kind === 'failure' &&
-  (outcome.failure.class === 'out_of_files' || outcome.failure.isEvicted === true);
+const isEvicted = (outcome: FetchOutcome): boolean =>
+  outcome.kind === 'failure' && outcome.failure.isEvicted === true;
 
 const extraPollResult = ({ evaluation, result, endMs }: Finished): ExtraPollResult => ({
   endMs,

@@ -1,7 +1,9 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
+import { plural } from '../../common/message-text.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import { monotonicNow } from '../../common/time.ts';
-import { RAW_VERDICTS } from '../api/paths.ts';
+import { RAW_VERDICTS, senderText } from '../api/paths.ts';
+import type { PeerUplink } from '../api/router-routes.ts';
 import type { CacheView } from '../peers/cache-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import { PeerRule } from '../peers/peer-rule.ts';
@@ -11,19 +13,19 @@ import type { MonitorContext, MonitorParts } from './context.ts';
 import { changeListeners, type Listen } from './links/change-listener.ts';
 import { Links } from './links/links.ts';
 import type { Mode } from './mode.ts';
+import { NetworkWitness } from './network-witness.ts';
 import { followProtections } from './peer-protections.ts';
 import { LinkPoller, type LinkResult, type VerdictTopic } from './peering/link-poller.ts';
 import { parsePeerPoll } from './peering/parse-peer-poll.ts';
 import type { Plan } from './plans/plan.ts';
 import { trafficOf } from './values/polled-values.ts';
 import { USUAL_PACE } from './verdicts/pace.ts';
-
-/** The interval of the check for answers that are too old. */
-const EXPIRY_CHECK_MS = 250;
+import { HOP_MS, TICK_MS } from './verdicts/timing.ts';
 
 /** This monitor polls all caches, and asks each peer for its own verdicts. */
 export class LegacyMode implements Mode, VerdictTopic {
   readonly decider: PeerRule;
+  readonly verdicts: NetworkWitness;
   readonly links: Links;
   readonly poller: LinkPoller;
   readonly seed: string;
@@ -35,13 +37,20 @@ export class LegacyMode implements Mode, VerdictTopic {
   readonly reportedDateMs = undefined;
   readonly #context: MonitorContext;
   readonly #parts: MonitorParts;
+  /** Why no cache shows that this monitor's network works, or null. */
+  #silence: string | null = null;
+  /** The time of the first failure that did not count, or null if there was none. */
+  #firstDoubtMs: number | null = null;
+  /** True once routers may have had a verdict on each cache. */
+  #hasServed = false;
 
   constructor(context: MonitorContext, parts: MonitorParts) {
     const { self, userAgent, lifetime, onEvent } = context;
     const audience = { onEvent, notifyPeers: () => parts.notifyPeers() };
     this.#context = context;
     this.#parts = parts;
-    this.decider = new PeerRule(parts.states, parts.peering.states, parts.combined, audience);
+    this.verdicts = new NetworkWitness(context, parts);
+    this.decider = new PeerRule(parts.states, parts.peering.states, parts.combined, audience, this.verdicts);
     this.links = lifetime.own(new Links(context));
     this.seed = `${self} peer`;
     this.listen = changeListeners(userAgent, this.links.client, parts.onNews);
@@ -53,11 +62,50 @@ export class LegacyMode implements Mode, VerdictTopic {
   }
 
   async start(): Promise<void> {
-    this.#context.lifetime.every(EXPIRY_CHECK_MS, () => {
-      const change = this.#parts.peering.expire();
-      if (change.caches.length + change.deliveryServices.length > 0)
-        this.decider.peersChanged(change, Date.now());
-    });
+    this.#context.lifetime.every(TICK_MS, () => this.#tick());
+  }
+
+  /** It refuses routers if it has no state to keep, or if a peer that it does not hear may know more. */
+  get refusal(): string | null {
+    const { blindness } = this.verdicts.known;
+    const guesses = this.#hasServed ? 0 : [...this.decider.waiting].filter(({ isGuess }) => isGuess).length;
+    if (guesses > 0)
+      return `this monitor has no state of ${plural(guesses, 'cache')}: they have not answered since its start, and it may be cut off; check its network, or set them to ADMIN_DOWN`;
+    const unheard = this.#parts.peering.states.sorted.filter(({ isAvailable }) => !isAvailable);
+    if (this.#silence !== null && unheard.length > 0) return this.#silence;
+    // After a restart, nothing shows where such a peer is.
+    const isUnplaced = unheard.some(({ lastSuccessMs }) => lastSuccessMs === null);
+    return blindness.reason ?? (isUnplaced ? blindness.uplinkProblem : null);
+  }
+
+  get uplinkProblem(): string | null {
+    return this.verdicts.known.blindness.uplinkProblem ?? this.#silence;
+  }
+
+  get isImpaired(): boolean {
+    return (this.uplinkProblem ?? this.refusal) !== null;
+  }
+
+  isUnknown(cache: CacheName): boolean {
+    return this.decider.isUnknown(cache);
+  }
+
+  /** The caches in `?raw`. A last state must not keep a dead cache up on a peer. */
+  get ownCaches(): readonly CacheView[] {
+    const { decider } = this;
+    const { sorted } = decider.views;
+    return decider.waiting.size === 0 ? sorted : sorted.filter((view) => !decider.lacksOwnResult(view));
+  }
+
+  get uplink(): PeerUplink {
+    return this.verdicts.uplink;
+  }
+
+  /** Takes the `senderText` of a request. */
+  askedBy(sender: string): void {
+    const { cdn } = this.verdicts.known.config;
+    const peer = this.#parts.peering.states.sorted.find(({ name }) => senderText(cdn, name) === sender);
+    if (peer !== undefined) this.verdicts.askedBy(peer.name);
   }
 
   prepare(snapshot: Snapshot): ReturnType<Mode['prepare']> {
@@ -66,8 +114,14 @@ export class LegacyMode implements Mode, VerdictTopic {
 
   divide(): void {}
 
-  apply({ caches, peers }: Pick<Plan, 'caches' | 'peers'>, _newNames: unknown, nowMs: number): void {
+  apply(
+    { caches, peers, ownNetwork }: Pick<Plan, 'caches' | 'peers' | 'ownNetwork'>,
+    newNames: ReadonlyMap<CacheName, CacheName>,
+    nowMs: number,
+  ): void {
     this.#refit();
+    if (ownNetwork !== null)
+      this.verdicts.configure(ownNetwork, newNames, caches.settings.statesPollingProtocol);
     this.decider.apply(caches, nowMs);
     this.links.applyPeers(peers.targets);
     this.poller.apply(peers.options);
@@ -87,8 +141,15 @@ export class LegacyMode implements Mode, VerdictTopic {
     this.#parts.notifyPeers();
   }
 
-  waitingReason(): null {
-    return null;
+  /** The first failures get the time for a second poll, which normally makes them count. */
+  waitingReason(): string | null {
+    const [view] = this.decider.waiting;
+    if (view === undefined) return null;
+    this.#firstDoubtMs ??= monotonicNow();
+    const waitMs = 2 * this.verdicts.known.config.longestTimeoutMs + HOP_MS;
+    return monotonicNow() - this.#firstDoubtMs < waitMs
+      ? `the failure of ${view.monitored.name} is not checked yet`
+      : null;
   }
 
   trafficOf(caches: readonly CacheView[]): readonly Traffic[] {
@@ -103,17 +164,45 @@ export class LegacyMode implements Mode, VerdictTopic {
     return RAW_VERDICTS;
   }
 
-  receive({ member: peer, url, outcome, endMs, isRetried }: LinkResult): boolean {
+  receive({ member: peer, url, outcome, endMs, durationMs, isRetried }: LinkResult): boolean {
     const { peering, causes } = this.#parts;
     if (isRetried || outcome.kind === 'report') return true;
     // With groups, reports have the start and the version of a monitor.
     if (outcome.kind === 'answer') causes.starts.receiveEtag(peer, outcome.etag ?? '', endMs);
-    let polled = parsePeerPoll(peer, url, { outcome, endMs, monotonicMs: monotonicNow() });
+    const monotonicMs = monotonicNow();
+    const sentMs = monotonicMs - durationMs;
+    let polled = parsePeerPoll(peer, url, { outcome, endMs, monotonicMs }, this.links.cdns);
     if (polled.outcome.kind === 'answer')
       polled = { ...polled, outcome: { kind: 'answer', answer: this.#fitted(polled.outcome.answer, peer) } };
-    this.decider.peersChanged(peering.states.record(polled), endMs);
+    this.decider.peersChanged(peering.states.record(polled), endMs, sentMs);
     peering.reviewQuorum();
-    return followProtections(this.#parts, polled) !== null;
+    const answer = followProtections(this.#parts, polled);
+    const { handshakeMs } = outcome.kind === 'answer' ? outcome : {};
+    if (answer !== null)
+      this.verdicts.peerAnswered(peer, answer, { sentMs, arrivedMs: monotonicMs, handshakeMs });
+    return answer !== null;
+  }
+
+  #tick(): void {
+    const { peering, gate, states } = this.#parts;
+    const [change, nowMs] = [peering.expire(), monotonicNow()];
+    if (change.caches.length + change.deliveryServices.length > 0)
+      this.decider.peersChanged(change, Date.now(), nowMs);
+    if (!states.isConfigured) return;
+    this.verdicts.run({ kind: 'tick', newsDelayMs: 0 });
+    this.decider.review(Date.now());
+    gate.update();
+    const isOpen = gate.notReadyReason() === null;
+    const silence =
+      isOpen && this.decider.waiting.size > 0 ? this.verdicts.known.network.cutOffReason(nowMs) : null;
+    if (silence !== null && this.#silence === null)
+      this.#context.logs
+        .for('poll')
+        .warning(
+          `${silence}; they keep their last states; check its network, or set them to ADMIN_DOWN if they are gone`,
+        );
+    this.#silence = silence;
+    this.#hasServed ||= isOpen && this.refusal === null;
   }
 
   /** Drops the verdicts of peers that are about an address or port that a cache has left. */

@@ -8,6 +8,7 @@ import type { Links } from './links/links.ts';
 import type { LinkPoller } from './peering/link-poller.ts';
 import type { AssignmentState } from './plans/group-plan.ts';
 import type { Plan } from './plans/plan.ts';
+import type { Verdicts } from './verdicts/knowledge.ts';
 import type { Pace } from './verdicts/pace.ts';
 
 /** The assignment, and the group of each cache. */
@@ -16,15 +17,29 @@ export interface ShownGroups {
   readonly groupOf: (cache: CacheView) => GroupName | null;
 }
 
+/** What the rule for the own network has found. */
+export interface NetworkState {
+  /** Why routers get 503 although the readiness gate is open, or null. */
+  readonly refusal: string | null;
+  /** Why silent caches keep their last states, or null if the uplink works. */
+  readonly uplinkProblem: string | null;
+  /** True while too little of the CDN responds, whether or not routers get 503. */
+  readonly isImpaired: boolean;
+  /** Returns true if no monitor can confirm the verdict on a cache now. */
+  isUnknown(cache: CacheName): boolean;
+}
+
 /** All that differs between `LegacyMode` and `DistributedMode` on the way of a verdict. `Monitoring` chooses once. */
-export interface Mode {
+export interface Mode extends NetworkState {
   readonly decider: Decider;
   readonly links: Links;
   readonly poller: LinkPoller;
   readonly pace: Pace;
+  /** The state machine, which has the rule for the own network in both modes. */
+  readonly verdicts: Pick<Verdicts, 'known' | 'run'>;
   /** The caches of the snapshot that this monitor does not poll. */
   readonly polledElsewhere: ReadonlySet<CacheName>;
-  /** Why this monitor counts as cut off from the caches, or null if it does not. */
+  /** Why the readiness gate is closed because no cache answers, or null. */
   readonly cutOffReason: string | null;
   /** Why no snapshot can be applied yet, or null if no assignment is missing. */
   readonly assignmentReason: string | null;

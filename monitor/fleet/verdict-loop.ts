@@ -15,6 +15,7 @@ import type { CombinedStates, Decision } from '../peers/combined-states.ts';
 import type { Decider, DeciderPlan } from '../peers/decider.ts';
 import type { PollProcessor } from '../pipeline/poll-processor.ts';
 import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
+import type { OwnDelay } from '../poll/own-delay.ts';
 import type { ExtraPolls } from './extra-polls.ts';
 import { GroupView } from './group-view.ts';
 import type { GroupPeering } from './peering/group-peering.ts';
@@ -44,6 +45,7 @@ export interface VerdictLoopOptions extends Audience {
   /** False on a developer's monitor: its few caches may all be down, so its failed polls always count. */
   readonly isShared: boolean;
   readonly stalls: Pick<EventLoopStalls, 'stretch'>;
+  readonly delay?: Pick<OwnDelay, 'ms'>;
   readonly actors: Actors;
   readonly onFault: (error: unknown) => void;
   /** The monotonic clock and the wall clock; for tests. */
@@ -200,8 +202,8 @@ export class VerdictLoop implements Verdicts, Decider {
   }
 
   #step(input: Input): void {
-    const { machine, stalls, now = monotonicNow, wallNow = Date.now } = this.#options;
-    const moment = { nowMs: now(), wallMs: wallNow(), stretch: stalls.stretch };
+    const { machine, stalls, delay, now = monotonicNow, wallNow = Date.now } = this.#options;
+    const moment = { nowMs: now(), wallMs: wallNow(), stretch: stalls.stretch, delayMs: delay?.ms ?? 0 };
     for (const effect of machine.step(input, moment)) {
       try {
         this.#carryOut(effect);

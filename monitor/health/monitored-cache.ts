@@ -10,11 +10,7 @@ import {
   parseServerStatus,
   type Threshold,
 } from '../../common/snapshot/monitoring.ts';
-import {
-  type Family,
-  POLLING_PROTOCOLS,
-  type PollingProtocol,
-} from '../../common/snapshot/polling-protocols.ts';
+import { type Family, onlyFamily, type PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
 import { type Protection, protectionOf } from './protection.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from './thresholds.ts';
@@ -126,12 +122,8 @@ const bareAddresses = ({ server }: MonitoredCache): readonly string[] =>
     .filter(({ serviceAddress }) => serviceAddress)
     .map(({ address }) => address.split('/', 1)[0] ?? '');
 
-export const isPolledOver = (
-  { hasIpv4, hasIpv6 }: MonitoredCache,
-  family: Family,
-  protocol: PollingProtocol,
-): boolean =>
-  (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
+export const isPolledOver = (cache: MonitoredCache, family: Family, protocol: PollingProtocol): boolean =>
+  (family === 'ipv4' ? cache.hasIpv4 : cache.hasIpv6) && (onlyFamily(protocol, cache) ?? family) === family;
 
 /** Returns the families that lack a result from a new address or port, once a cache has its next config. */
 export function unprovenAfter(

@@ -4,6 +4,7 @@ import type { NetworkInterface, ServerStatus, Threshold } from '../../common/sna
 import { isTimeStat } from '../../common/snapshot/parameters.ts';
 import {
   type Family,
+  onlyFamily,
   POLLING_PROTOCOLS,
   type PollingProtocol,
 } from '../../common/snapshot/polling-protocols.ts';
@@ -94,7 +95,7 @@ export function verdictAfter(
   protocol: PollingProtocol,
 ): Verdict {
   const last = cache.status === 'REPORTED' || cache.status === 'ONLINE' ? previous : null;
-  const { only, appliesToBoth } = POLLING_PROTOCOLS[protocol];
+  const [only, { appliesToBoth }] = [onlyFamily(protocol, cache), POLLING_PROTOCOLS[protocol]];
   const other = (before: boolean | undefined) => (appliesToBoth ? ok : only === null && (before ?? false));
   const ipv4Available = family === 'ipv4' ? ok : cache.hasIpv4 && other(last?.ipv4Available);
   const ipv6Available = family === 'ipv6' ? ok : cache.hasIpv6 && other(last?.ipv6Available);

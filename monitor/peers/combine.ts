@@ -1,5 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { HealthProtocol } from '../config/settings.ts';
+import { isUpOver } from '../health/family-events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { despiteOverload, hasSameFamilies, isOverload, isUnmeasured } from '../health/overload.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
@@ -31,6 +33,22 @@ export function combine(
   const combined =
     protocol === 'optimistic' ? optimistic(known, opinions) : pessimistic(known, opinions, reporterOf);
   return sameVerdict(known, combined) ? local : combined;
+}
+
+/** A monitor that lacks an IP family reports the other's result for it. That counts only if no monitor measures it. */
+export function withoutGuesses(
+  own: Verdict | null,
+  opinions: readonly PeerVerdict[],
+  follows?: Family | null,
+): { own: Verdict | null; opinions: readonly PeerVerdict[] } {
+  if (!follows && !opinions.some((one) => one.follows)) return { own, opinions };
+  const measuring = [...(follows || own === null ? [] : [own]), ...opinions.filter((one) => !one.follows)];
+  const measured = <One extends Verdict>(one: One, family?: Family | null): One => {
+    const answering = measuring.filter(({ isAvailable }) => isAvailable);
+    if (!family || answering.length === 0 || answering.some((other) => isUpOver(other, family))) return one;
+    return { ...one, [`${family}Available`]: false };
+  };
+  return { own: own && measured(own, follows), opinions: opinions.map((one) => measured(one, one.follows)) };
 }
 
 /** A decided verdict, and what a minimum may make of it. */

@@ -1,9 +1,11 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { isJsonObject, keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { finish } from '../../common/work.ts';
 import { findings } from '../api/observations-route.ts';
 import { fits } from '../api/reader.ts';
+import { type PeerUplink, peerUplink } from '../api/router-routes.ts';
 import type { Stay } from '../api/shared-schemas.ts';
 import type { Cause } from '../health/cause.ts';
 import { receivedCause } from '../health/explain.ts';
@@ -21,6 +23,8 @@ export interface PeerVerdict extends Verdict {
   readonly lastPollMs: number | null;
   /** The addresses and ports that the peer has polled, if it says so. */
   readonly endpoint?: string | undefined;
+  /** The family that the peer's host lacks, so that its flag only repeats the other. */
+  readonly follows?: Family | undefined;
   /** The time since which `MovedCaches` has kept this verdict, because the peer's newer ones are about another endpoint. */
   readonly keptSinceMs?: number;
 }
@@ -36,6 +40,9 @@ export interface PeerAnswer {
   readonly stays?: readonly Stay[];
   /** True for a monitor without the default protections, such as a Go monitor. */
   readonly isOlder?: boolean;
+  /** These two are absent unless the monitor sends them. */
+  readonly cdn?: string;
+  readonly uplink?: PeerUplink;
 }
 
 /** The answer of a peer that has not responded, or whose response was unreadable. */
@@ -61,10 +68,13 @@ export function readPeerAnswer(body: Buffer, receivedMs?: number): PeerAnswer {
   const causes = new Map<string, Cause>();
   // Most caches have one of a few texts, and share its cause.
   const causeOf = (text: string): Cause => causes.getOrInsertComputed(text, () => parseStatusText(text));
+  const [cdn, sent] = [document.raw('cdn'), document.raw('uplink')];
+  const uplink = fits(peerUplink, sent) ? sent : undefined;
+  const follows = (['ipv4', 'ipv6'] as const).find((one) => one === uplink?.lacks);
   const cacheEntries = document.dictionary('caches');
   for (const name of keysOf(cacheEntries)) {
     const opinion = readEntry('caches', name, cacheEntries[name], (entry) => readOpinion(entry, causeOf));
-    caches.set(cacheName(name), opinion);
+    caches.set(cacheName(name), follows ? { ...opinion, follows } : opinion);
   }
   const services = new Map<DeliveryServiceId, boolean>();
   const serviceEntries = document.dictionary('deliveryServices');
@@ -81,6 +91,8 @@ export function readPeerAnswer(body: Buffer, receivedMs?: number): PeerAnswer {
     deliveryServices: services,
     ...(stays.length > 0 && { stays }),
     ...(isOlder && { isOlder }),
+    ...(typeof cdn === 'string' && { cdn }),
+    ...(uplink && { uplink }),
   };
 }
 

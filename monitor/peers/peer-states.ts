@@ -284,6 +284,7 @@ const sameOpinion = (a: PeerVerdict, b: PeerVerdict): boolean =>
   a.isAvailable === b.isAvailable &&
   a.ipv4Available === b.ipv4Available &&
   a.ipv6Available === b.ipv6Available &&
+  a.follows === b.follows &&
   (a.isAvailable
     ? isOverload(a.cause) === isOverload(b.cause) && isUnmeasured(a.cause) === isUnmeasured(b.cause)
     : statusText(a) === statusText(b));

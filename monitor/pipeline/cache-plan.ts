@@ -2,12 +2,7 @@ import type { CacheName } from '../../common/ids.ts';
 import { counted } from '../../common/message-text.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
-import {
-  type Family,
-  POLLING_PROTOCOLS,
-  type PollingProtocol,
-} from '../../common/snapshot/polling-protocols.ts';
-import { findServiceAddresses } from '../../common/snapshot/service-addresses.ts';
+import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { inProfile, type Warning } from '../../common/snapshot/warning.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { deliveryServicesByCache } from '../health/assigned-caches.ts';
@@ -178,35 +173,25 @@ const unmeasuredWarnings = (names: readonly CacheName[]): readonly string[] =>
         `thresholds on bandwidth are not checked for ${counted(names)} without a monitored interface; tick "Monitor this interface" in Traffic Portal`,
       ];
 
-/** Returns the IP family that this host lacks, or null if it has both or its addresses are unknown. */
+/** Returns the IP family in which this host cannot send, or null if it can in both. */
 export function missingFamily(host: ReadonlySet<Family>): Family | null {
   if (host.size !== 1) return null;
   return host.has('ipv4') ? 'ipv6' : 'ipv4';
 }
 
-/**
- * Warns if this host lacks an IP family. Every cache then fails over that family, and routers stop giving
- * clients such addresses. Many Kubernetes clusters have only IPv4, while the clients of a CDN have both.
- */
+/** Warns if this host cannot send in an IP family of the caches. Many Kubernetes clusters have only IPv4. */
 export function missingFamilyWarnings(
-  monitoredCaches: readonly MonitoredCache[],
-  protocol: PollingProtocol,
+  {
+    cachePollingProtocol,
+    statesPollingProtocol,
+  }: Pick<MonitorSettings, 'cachePollingProtocol' | 'statesPollingProtocol'>,
   host: ReadonlySet<Family>,
 ): readonly string[] {
   const lacks = missingFamily(host);
-  if (POLLING_PROTOCOLS[protocol].only !== null || lacks === null) return [];
-  const has = lacks === 'ipv4' ? 'ipv6' : 'ipv4';
-  const isConcerned = monitoredCaches.some(({ status, server, hasIpv4, hasIpv6 }) => {
-    if (status !== 'REPORTED' || !(lacks === 'ipv4' ? hasIpv4 : hasIpv6)) return false;
-    const address = findServiceAddresses(server)[lacks];
-    return address !== null && !LOOPBACK.has(address);
-  });
-  if (!isConcerned) return [];
-  const name = lacks === 'ipv4' ? 'IPv4' : 'IPv6';
-  return [
-    `this host has no ${name} address, so no cache is available over ${name}, and routers give clients no ${name} addresses; set cache_polling_protocol (in a TrafficMonitorGroup: pollingProtocol) to ${has}forboth if the caches serve both families equally`,
-  ];
+  if (lacks === null || (statesPollingProtocol && cachePollingProtocol !== 'both')) return [];
+  const [name, other] = lacks === 'ipv4' ? ['IPv4', 'IPv6'] : ['IPv6', 'IPv4'];
+  const effect = statesPollingProtocol
+    ? `no cache is available over ${name}, and routers give clients no ${name} addresses; remove cache_polling_protocol, so that the ${other} result counts for both`
+    : `its ${other} result counts for both families, and it cannot see a cache fail over ${name} alone; give the host ${name}, or set cache_polling_protocol to ${other.toLowerCase()}forboth to end this warning`;
+  return [`this host has no ${name} address or route to the caches, so ${effect}`];
 }
-
-/** Addresses of a simulated CDN. */
-const LOOPBACK: ReadonlySet<string> = new Set(['::1', '127.0.0.1']);

@@ -10,7 +10,7 @@ import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import type { ShapeMemory } from '../parse/shape-memory.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
-import { isNoResponse } from '../poll/fetch-failure.ts';
+import { HOST_PROBLEMS, isNetworkFailure, isNoResponse } from '../poll/fetch-failure.ts';
 
 /** Parses a finished poll without a pause. `shapes` holds the layouts of earlier payloads. */
 export const parsePoll = (result: PollResult, poller: PollerName, shapes: ShapeMemory): ParsedPoll =>
@@ -90,6 +90,9 @@ function errorOf(reason: string, probe: PollResult['probe'], outcome: PollResult
 export function responseOf({ probe, outcome }: PollResult): Response {
   if (!usesNetwork(probe)) return 'unsent';
   if (outcome.kind === 'answer' || !isNoResponse(outcome.failure)) return 'some';
+  if (outcome.failure.class in HOST_PROBLEMS)
+    return outcome.failure.class === 'no_route' ? 'no-route' : 'no-socket';
   if (outcome.failure.hasPayload || outcome.failure.isServing) return 'partial';
-  return outcome.failure.class === 'refused' ? 'refused' : 'none';
+  if (outcome.failure.class === 'refused') return 'refused';
+  return outcome.failure.class === 'reset' || !isNetworkFailure(outcome.failure) ? 'broken' : 'none';
 }

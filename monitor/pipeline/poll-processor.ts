@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import type { CacheName } from '../../common/ids.ts';
 import { LogThrottle } from '../../common/log.ts';
 import { hasMoved } from '../../common/snapshot/cache-identity.ts';
@@ -14,6 +15,7 @@ import type { Decider } from '../peers/decider.ts';
 import type { ReadinessGate } from '../peers/readiness-gate.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
+import { HOST_PROBLEMS } from '../poll/fetch-failure.ts';
 import { GzipGuard } from '../poll/gzip-guard.ts';
 import { PollCounters, type PollFailure } from '../poll/poll-counters.ts';
 import { statTarget } from '../poll/poll-targets.ts';
@@ -52,9 +54,6 @@ const FIRST_POLLS: Readonly<Record<PollerName, number>> = { health: 5, stat: 1 }
 
 /** Waking up costs as much as ten health polls, so these are sent in larger batches, even by a small monitor. */
 const SLOT_MS: Readonly<Record<PollerName, number>> = { health: 100, stat: 10 };
-
-const OUT_OF_FILES =
-  'caches cannot be polled: this process, or its host, has too many files open; raise its limit of open files (ulimit -n, LimitNOFILE)';
 
 /** Runs the health poller and the stat poller, parses their results and records them in the cache states. */
 export class PollProcessor {
@@ -131,6 +130,12 @@ export class PollProcessor {
     this.#pollers.health.pollSoon(cache, family);
   }
 
+  /** Makes the next health poll of a cache use new connections. */
+  reconnect(cache: CacheName): void {
+    this.#pollers.health.reconnect(cache);
+    this.#pollers.health.reconnectService(cache);
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#firstFailures.stop();
@@ -157,10 +162,7 @@ export class PollProcessor {
         poller === 'health' ? (cache) => this.#crashes.closed(states.get(cache), monotonicNow()) : undefined,
       retriesErrors: (cache, family) =>
         decider.isShared && states.get(cache)?.toleratesFailure(family) !== true,
-      onRetry:
-        poller === 'health' && decider.isShared
-          ? (cache, family) => decider.retried(cache, family)
-          : undefined,
+      onRetry: poller === 'health' ? (cache, family) => decider.retried(cache, family) : undefined,
     });
   }
 
@@ -218,10 +220,13 @@ export class PollProcessor {
     if (failure === 'too_large' || parsed.isTooLarge)
       this.#warnings.warnOfSize(cache, poller, reason, isEvicted, result.monotonicMs);
     let poll = parsed;
-    // These failures are the monitor's fault, so a cache keeps its verdict for a while.
-    if (failure === 'out_of_files' || isEvicted) {
-      if (failure === 'out_of_files' && this.#throttle.admit('files', '', monotonicNow()))
-        onError(OUT_OF_FILES);
+    const problem = outcome.kind === 'failure' ? HOST_PROBLEMS[outcome.failure.class] : undefined;
+    if (problem !== undefined && this.#throttle.admit(problem, '', monotonicNow()))
+      onError(
+        `host ${hostname()} cannot send polls to caches such as ${cache}, which keep their last states: ${problem}`,
+      );
+    // These failures are the monitor's fault, so the last results stay for a while. The `Decider` sees to health polls.
+    if (isEvicted || (problem !== undefined && poller === 'stat')) {
       if (
         state !== undefined &&
         isLastSentPollRecent(state.polls[poller], poll.endMs, this.#intervalsMs[poller])

@@ -4,6 +4,7 @@ import { withHttpsPorts } from '../../common/snapshot/cr-config.ts';
 import type { CrConfigServices } from '../../common/snapshot/cr-config-services.ts';
 import type { Snapshot } from '../../common/snapshot/monitoring.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
+import { senderText } from '../api/paths.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { planPeers } from '../fleet/links/peer-targets.ts';
 import {
@@ -13,7 +14,7 @@ import {
   planGroups,
 } from '../fleet/plans/group-plan.ts';
 import type { Plan } from '../fleet/plans/plan.ts';
-import { planVerdicts } from '../fleet/plans/verdicts-plan.ts';
+import { planOwnNetwork, planVerdicts } from '../fleet/plans/verdicts-plan.ts';
 import { withDefaultProtections } from '../health/default-protections.ts';
 import { missingFamilyWarnings, planHealth } from '../pipeline/cache-plan.ts';
 import { pollingParameters } from '../poll/polling-parameters.ts';
@@ -28,7 +29,7 @@ export interface PlanInput {
   readonly crConfigServices: CrConfigServices | null;
   readonly settings: MonitorSettings;
   readonly self: MonitorName;
-  /** The IP families in which this host has an address. */
+  /** The IP families in which this host can send. */
   readonly hostFamilies: ReadonlySet<Family>;
   /** The assignment document, or null in legacy mode. */
   readonly assignment: AssignmentState | null;
@@ -58,6 +59,7 @@ export function planMonitoring(input: PlanInput): Plan {
     intervalMs: parameters.peerIntervalMs,
     timeoutMs: settings.httpTimeoutMs,
     keepAlive: parameters.peerKeepAlive,
+    sender: senderText(snapshot.cdn, self),
   };
   const groups = assignment === null ? null : planGroups({ snapshot, assignment, self, caches, peerOptions });
   const { peers, warnings: peerWarnings } = groups ?? planPeers(monitoring, self);
@@ -65,6 +67,7 @@ export function planMonitoring(input: PlanInput): Plan {
   const monitoredCaches = isDistributed
     ? markFarCaches(health.monitoredCaches, groups.assignment.document)
     : health.monitoredCaches;
+  const forVerdicts = { cdn: snapshot.cdn, self, caches, targets, hostFamilies };
   return {
     snapshot,
     caches: { ...caches, health: { ...health, monitoredCaches } },
@@ -78,8 +81,15 @@ export function planMonitoring(input: PlanInput): Plan {
     groups: groups && {
       ...groups,
       ownership: { ...groups.ownership, monitoredCaches },
-      verdicts: planVerdicts(groups, caches, targets, hostFamilies),
+      verdicts: planVerdicts(groups, forVerdicts),
     },
+    ownNetwork:
+      groups === null
+        ? planOwnNetwork(
+            peers.map(({ peer }) => peer),
+            forVerdicts,
+          )
+        : null,
     warnings: [
       ...warnings,
       ...parameters.warnings,
@@ -87,7 +97,7 @@ export function planMonitoring(input: PlanInput): Plan {
       ...slipWarnings(monitoring),
       ...sharedUrlWarnings(monitoring, targets),
       ...unusableLimitWarnings(monitoring, health.monitoredCaches),
-      ...missingFamilyWarnings(health.monitoredCaches, settings.cachePollingProtocol, hostFamilies),
+      ...missingFamilyWarnings(settings, hostFamilies),
       ...peerWarnings,
       ...(isWaiting ? [waitingWarning(olderPeers)] : []),
     ],

@@ -22,6 +22,7 @@ import type { EventLoopStalls } from './event-loop-stalls.ts';
 import { Exchange, type ExchangeConnection, type Expectations } from './exchange.ts';
 import { ResponseError } from './fetch-failure.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
+import { cacheSockets, type OpenFiles } from './open-files.ts';
 import { type RequestTarget, redirectedTo } from './redirect.ts';
 import { GZIP_HEADER, type RequestOptions, requestText } from './request-text.ts';
 import { ResponseParser } from './response-parser.ts';
@@ -49,6 +50,8 @@ export interface ConnectionOptions extends RequestOptions {
   readonly stalls?: EventLoopStalls | undefined;
   /** Limits the memory of all bodies together. Defaults to `cacheBodies`. */
   readonly budget?: BodyBudget;
+  /** Limits the sockets. Defaults to `cacheSockets`. */
+  readonly files?: OpenFiles;
   /**
    * Returns the host's other names and addresses; redirects to them are followed. If absent, every redirect
    * fails.
@@ -163,7 +166,7 @@ export class CacheConnection implements ExchangeConnection {
       return;
     }
     try {
-      this.#socket = this.#connect();
+      this.#socket = this.#files.open(() => this.#connect());
     } catch (error) {
       this.#fail(error);
     }
@@ -216,6 +219,10 @@ export class CacheConnection implements ExchangeConnection {
     this.#running?.cancel();
     this.closeRedirected();
     this.destroySocket();
+  }
+
+  get #files(): OpenFiles {
+    return this.#options.files ?? cacheSockets;
   }
 
   /** Neither a kept connection nor a resumed session shows a new certificate, so its alert would never end. */
@@ -295,7 +302,8 @@ export class CacheConnection implements ExchangeConnection {
     if (end < 0) return this.#paceReading(socket, size);
     this.#awaiting = null;
     this.#isReused = true;
-    if (end < size || !awaiting.parser.keepsAlive || !this.#options.keepAlive) this.destroySocket();
+    if (end < size || !awaiting.parser.keepsAlive || !this.#options.keepAlive || !this.#files.mayKeep())
+      this.destroySocket();
     awaiting.exchange.onEnd();
     return true;
   }

@@ -8,6 +8,8 @@ export const FAILURE_CLASSES = [
   'reset',
   'unreachable',
   'out_of_files',
+  'no_socket',
+  'no_route',
   'dns',
   'tls',
   'protocol',
@@ -86,12 +88,23 @@ const NETWORK_FAILURES: ReadonlySet<FailureClass> = new Set([
   'refused',
   'reset',
   'unreachable',
+  'no_socket',
+  'no_route',
   'dns',
 ]);
 
 /** Returns true if the cause may be the network between this monitor and the cache. */
 export const isNetworkFailure = ({ class: failureClass }: FetchFailure): boolean =>
   NETWORK_FAILURES.has(failureClass);
+
+/** The classes of requests that never leave this host, each with what to do. */
+export const HOST_PROBLEMS: Readonly<Partial<Record<FailureClass, string>>> = {
+  out_of_files:
+    'this process, or its host, has too many files open; raise its limit of open files (ulimit -n, LimitNOFILE)',
+  no_socket:
+    'it has no free source ports, no address or no memory for a connection; check its addresses, net.ipv4.ip_local_port_range and its other clients',
+  no_route: 'it has no route to them, or forbids it; check its routes and its firewall',
+};
 
 /** The phase in which a request failed. */
 export type FetchPhase = 'before-headers' | 'body';
@@ -139,8 +152,15 @@ const dialErrors: Readonly<Record<string, readonly [FailureClass, string]>> = {
   EPERM: ['unreachable', 'connect: operation not permitted'],
   EHOSTDOWN: ['unreachable', 'connect: host is down'],
   ENETDOWN: ['unreachable', 'connect: network is down'],
+  // Linux reports a route of the type `blackhole` like this.
+  EINVAL: ['unreachable', 'connect: invalid argument'],
   ENONET: ['unreachable', 'connect: machine is not on the network'],
-  EADDRNOTAVAIL: ['unreachable', 'connect: cannot assign requested address'],
+  EADDRNOTAVAIL: ['no_socket', 'connect: cannot assign requested address'],
+  EADDRINUSE: ['no_socket', 'connect: address already in use'],
+  EAFNOSUPPORT: ['no_socket', 'socket: address family not supported by protocol'],
+  EAGAIN: ['no_socket', 'connect: resource temporarily unavailable'],
+  ENOBUFS: ['no_socket', 'connect: no buffer space available'],
+  ENOMEM: ['no_socket', 'connect: cannot allocate memory'],
   EMFILE: ['out_of_files', 'socket: too many open files'],
   ENFILE: ['out_of_files', 'socket: too many open files in system'],
   ETIMEDOUT: ['timeout', 'connect: connection timed out'],
@@ -152,7 +172,11 @@ function causeOf(error: Error, phase: FetchPhase): { class: FailureClass; cause:
   if (error instanceof AggregateError && error.errors.some((each) => codeOf(each) === 'ETIMEDOUT'))
     return { class: 'timeout', cause: `dial tcp: ${requestProblem(error)}` };
   const dial = dialErrors[code];
-  if (dial !== undefined) return { class: dial[0], cause: `dial tcp${addressOf(error)}: ${dial[1]}` };
+  if (dial !== undefined) {
+    // Node.js names the local address only if `connect` itself has failed, and not for a router's reply.
+    const isLocal = dial[0] === 'unreachable' && error.message.includes(' - Local (');
+    return { class: isLocal ? 'no_route' : dial[0], cause: `dial tcp${addressOf(error)}: ${dial[1]}` };
+  }
   switch (code) {
     case 'DEADLINE':
       return {

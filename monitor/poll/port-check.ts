@@ -6,6 +6,7 @@ import { urlHost } from '../../common/snapshot/health-url.ts';
 import type { Timers } from '../../common/time.ts';
 import { type FetchFailure, fetchFailure } from './fetch-failure.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
+import { cacheSockets } from './open-files.ts';
 import type { RetryingConnection } from './retrying-connection.ts';
 
 export type PayloadConnection = Pick<RetryingConnection, 'fetch' | 'reconnect' | 'close'>;
@@ -84,7 +85,9 @@ export class PortCheck implements PayloadConnection {
   }
 
   #connect(port: number): void {
-    const socket = net.connect({ host: this.#own.address, port });
+    // Without a result, the payload decides alone.
+    if (cacheSockets.isFull) return void this.#results.delete(port);
+    const socket = cacheSockets.open(() => net.connect({ host: this.#own.address, port }));
     const deadline = this.#timers.set(() => {
       end(null);
       socket.destroy();
@@ -112,7 +115,7 @@ export class PortCheck implements PayloadConnection {
   #keep(socket: Socket, port: number): void {
     if (seenOpen.size >= MAX_SEEN_OPEN) seenOpen.clear();
     if (!this.#own.stated.includes(port)) seenOpen.add(`${this.#own.address} ${port}`);
-    if (this.#kept !== null) socket.destroy();
+    if (this.#kept !== null || !cacheSockets.mayKeep()) socket.destroy();
     // A server that speaks first, such as with a 408, is about to close.
     else this.#kept = socket.once('data', () => socket.destroy());
   }

@@ -174,6 +174,7 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
       return {
         ...payload,
         waitedMs,
+        handshakeMs: payload.handshakeMs ?? service.handshakeMs,
         service: time,
         certificateEndMs: ends.length > 0 ? Math.min(...ends) : undefined,
       };
@@ -181,6 +182,12 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
     const { failure } = service;
     const text = `health.service.url: ${failure.text}`;
     const hasPayload = this.#payload !== NO_REQUEST;
-    return { kind: 'failure', failure: { ...failure, text, url: this.#options.url, hasPayload } };
+    const { url } = this.#options;
+    const { handshakeMs } = service;
+    return {
+      kind: 'failure',
+      failure: { ...failure, text, url, hasPayload },
+      ...(handshakeMs !== undefined && { handshakeMs }),
+    };
   }
 }

@@ -1,5 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import { endpointOf } from '../../common/snapshot/cache-identity.ts';
+import type { PeerUplink } from '../api/router-routes.ts';
 import type { CacheView } from '../peers/cache-view.ts';
 import type { CacheViews } from '../peers/cache-views.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
@@ -15,6 +16,13 @@ export interface GroupVerdicts {
    * it.
    */
   hasGroupVerdict(cache: CacheName): boolean;
+}
+
+/** The same for the peers of legacy mode. */
+export interface PeerVerdicts {
+  /** The caches on which this monitor has a verdict of its own, sorted by name. */
+  readonly ownCaches: readonly CacheView[];
+  readonly uplink: PeerUplink;
 }
 
 /** The three views of `/publish/CrStates`. */
@@ -37,12 +45,16 @@ export function crStatesViews(
   group: GroupVerdicts | null,
   newNames: () => NewNames = () => [],
   movingFrom: MovedCaches['movingFrom'] = new Map(),
+  peers: PeerVerdicts | null = null,
 ): CrStatesViews {
   const all = viewOf(() => withFormerNames(combined, newNames()), combined.deliveryServices);
   if (group === null) {
-    const forPeers = { staysForPeers: () => combined.stays(Date.now()) };
+    const forPeers = {
+      staysForPeers: () => combined.stays(Date.now()),
+      ...(peers && { uplinkForPeers: () => peers.uplink }),
+    };
     const raw = viewOf(
-      () => views.sorted.map((view) => asRaw(view, movingFrom)),
+      () => (peers?.ownCaches ?? views.sorted).map((view) => asRaw(view, movingFrom)),
       combined.localServices,
       forPeers,
     );
@@ -78,7 +90,7 @@ function withFormerNames(combined: CombinedStates, newNames: NewNames): CrStates
 const viewOf = (
   sorted: () => CrStatesView['sorted'],
   deliveryServices: CrStatesView['deliveryServices'],
-  forPeers: Pick<CrStatesView, 'staysForPeers'> = {},
+  forPeers: Pick<CrStatesView, 'staysForPeers' | 'uplinkForPeers'> = {},
 ): CrStatesView => ({
   get sorted() {
     return sorted();

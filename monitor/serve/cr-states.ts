@@ -1,4 +1,5 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
+import type { PeerUplink } from '../api/router-routes.ts';
 import type { Stay } from '../api/shared-schemas.ts';
 import { type Cause, HEALTHY } from '../health/cause.ts';
 import { explain, type SentFindings } from '../health/explain.ts';
@@ -29,6 +30,7 @@ export interface CrStatesView {
   };
   /** Only peers get these. */
   readonly staysForPeers?: () => readonly Stay[];
+  readonly uplinkForPeers?: () => PeerUplink;
 }
 
 const START = '{"caches":{';
@@ -46,6 +48,7 @@ type Part = { readonly start: number; end: number } | Buffer;
 export class CrStatesWriter {
   readonly #view: CrStatesView;
   readonly #hasFindings: boolean;
+  readonly #cdn: () => string | undefined;
   #document: Buffer = Buffer.from(START);
   // The values behind each entry, and where it ends. Parallel arrays are twice as quick to compare as objects.
   readonly #names: string[] = [];
@@ -54,7 +57,8 @@ export class CrStatesWriter {
   readonly #timesMs: number[] = [];
   readonly #ends: number[] = [];
 
-  constructor(view: CrStatesView, hasFindings = false) {
+  constructor(view: CrStatesView, hasFindings = false, cdn: () => string | undefined = () => undefined) {
+    this.#cdn = cdn;
     this.#view = view;
     this.#hasFindings = hasFindings;
   }
@@ -140,14 +144,15 @@ export class CrStatesWriter {
   }
 
   #end(): Buffer {
-    const { deliveryServices, staysForPeers } = this.#view;
+    const { deliveryServices, staysForPeers, uplinkForPeers } = this.#view;
     const services = deliveryServices.sorted.map(
       (id) =>
         `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
     );
     const stays = staysForPeers?.() ?? [];
     const staysText = stays.length === 0 ? '' : `,"stays":${JSON.stringify(stays)},"timeMs":${Date.now()}`;
-    const forPeers = this.#hasFindings ? ',"hasDefaults":true' : '';
+    const sender = this.#hasFindings && { hasDefaults: true, cdn: this.#cdn(), uplink: uplinkForPeers?.() };
+    const forPeers = sender ? `,${JSON.stringify(sender).slice(1, -1)}` : '';
     return Buffer.from(`},"deliveryServices":{${services.join(',')}}${staysText}${forPeers}}`);
   }
 }

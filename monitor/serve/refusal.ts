@@ -11,14 +11,14 @@ export interface Refusal {
   readonly reason: string;
 }
 
-export type RefusalSource = Pick<Served, 'gateClosedReason' | 'peering' | 'groups'>;
+export type RefusalSource = Pick<Served, 'gateClosedReason' | 'peering' | 'network'>;
 
 /** Returns why `/publish/CrStates` returns 503 to routers, or null if the monitor answers them. */
-export function refusalOf({ gateClosedReason, peering, groups }: RefusalSource): Refusal | null {
+export function refusalOf({ gateClosedReason, peering, network }: RefusalSource): Refusal | null {
   return (
     refusal('not-ready', gateClosedReason()) ??
     refusal('no-quorum', peering.quorumProblem()) ??
-    refusal('cut-off', groups?.blindness.reason ?? null)
+    refusal('cut-off', network.refusal)
   );
 }
 

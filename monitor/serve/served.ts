@@ -5,7 +5,7 @@ import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import type { ReachMatrix } from '../api/map-routes.ts';
 import type { RemotePollResult } from '../api/monitor-routes.ts';
 import type { Settings } from '../config/settings.ts';
-import type { ShownGroups } from '../fleet/mode.ts';
+import type { NetworkState, ShownGroups } from '../fleet/mode.ts';
 import type { MonitorFacts } from '../fleet/monitor-facts.ts';
 import type { Report, ReportRequest } from '../fleet/reports/report-format.ts';
 import type { Sender } from '../fleet/reports/senders.ts';
@@ -13,7 +13,6 @@ import type { SnapshotSync } from '../fleet/snapshot-sync.ts';
 import type { OtherMonitors } from '../fleet/statistics/statistics-format.ts';
 import type { RemoteDetails } from '../fleet/values/remote-details.ts';
 import type { ValuesExchange } from '../fleet/values/values-exchange.ts';
-import type { Blindness } from '../fleet/verdicts/blindness.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { EventRing } from '../health/events.ts';
 import type { MonitorStarts } from '../history/causes/monitor-starts.ts';
@@ -28,7 +27,7 @@ import type { DiskWatch } from '../pipeline/disk-watch.ts';
 import type { NameStatus } from '../pipeline/followed-names.ts';
 import type { RecentPolls } from '../stats/recent-polls.ts';
 import type { Statistics } from '../stats/statistics.ts';
-import type { GroupVerdicts } from './cr-states-views.ts';
+import type { GroupVerdicts, PeerVerdicts } from './cr-states-views.ts';
 import type { Identity } from './identity.ts';
 import type { GarbageCollection } from './process-stats.ts';
 
@@ -50,11 +49,6 @@ export interface ServedGroups extends GroupVerdicts {
   readonly leaving: number;
   /** Groups whose caches are polled here because none of their monitors answers. */
   readonly relievedGroups: ReadonlySet<GroupName>;
-  /** True while this monitor publishes nothing because it is cut off from the caches. */
-  readonly isCutOff: boolean;
-  readonly blindness: Readonly<Pick<Blindness, 'reason' | 'uplinkProblem'>>;
-  /** Returns true if no monitor can confirm the verdict on a cache now. */
-  isUnknown(cache: CacheName): boolean;
   isDisputed(cache: CacheName): boolean;
   /** Returns the observations that another monitor asks for, or null until there is a plan. */
   report(request: ReportRequest, sender?: Sender): Report | null;
@@ -91,6 +85,9 @@ export interface Served {
   readonly combined: CombinedStates;
   readonly outliers: Pick<ErrorOutliers, 'get'>;
   readonly peering: ServedPeers;
+  readonly network: NetworkState;
+  /** Null with groups. `askedBy` takes the `senderText` of a request. */
+  readonly legacy: (PeerVerdicts & { askedBy(sender: string): void }) | null;
   /** Null in legacy mode. */
   readonly groups: ServedGroups | null;
   /** Fetches statistics from other monitors. Null in legacy mode, or if statistics are off. */

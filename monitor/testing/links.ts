@@ -58,12 +58,12 @@ export function legacyModeOf(t: TestContext) {
   const others = { olderPeers: { review: ignore }, causes: { starts: { receiveEtag: ignore } } };
   const mode = new LegacyMode(
     context as unknown as MonitorContext,
-    { states, combined, moved, peering, ...others } as unknown as MonitorParts,
+    { states, combined, moved, peering, delay: { ms: 0 }, ...others } as unknown as MonitorParts,
   );
   const caches = { health: { deliveryServices: [] }, settings: { healthProtocol: 'optimistic' } };
   const apply = (peers: PeeringConfig): void => {
     peering.apply(peers);
-    mode.apply({ peers, caches: caches as unknown as CachePlan }, new Map(), Date.now());
+    mode.apply({ peers, ownNetwork: null, caches: caches as unknown as CachePlan }, new Map(), Date.now());
   };
   void mode.start();
   return { mode, peering, events, apply };

@@ -13,10 +13,16 @@ import type { CacheView } from '../peers/cache-view.ts';
 import { type CombinedOptions, CombinedStates } from '../peers/combined-states.ts';
 import type { Decider } from '../peers/decider.ts';
 import { MovedCaches } from '../peers/moved-caches.ts';
-import { PeerRule } from '../peers/peer-rule.ts';
+import { PeerRule, type Witness } from '../peers/peer-rule.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 
 const ignore = (): void => {};
+
+/** Lets every failure count. */
+const NO_WITNESS: Witness = {
+  ...{ self: 'tm-1', follows: null, polled: ignore, retried: ignore },
+  ...{ failureCounts: () => null, hasWorked: () => true, remembered: () => null },
+};
 
 export const NO_ACTORS: Pick<VerdictLoopOptions, 'actors' | 'onFault'> = {
   actors: {
@@ -88,7 +94,7 @@ export class TestStates {
     this.combined = combined;
     this.decider =
       kind === 'legacy'
-        ? new PeerRule(states, this.peers, combined, audience)
+        ? new PeerRule(states, this.peers, combined, audience, NO_WITNESS)
         : new VerdictLoop({ ...audience, ...(typeof kind === 'string' ? scripted : kind), states, combined });
   }
 

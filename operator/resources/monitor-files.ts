@@ -35,7 +35,8 @@ export function monitorCfg(plan: GroupPlan): string {
   return stableJson({
     // First, so that they can never replace a key of the operator.
     ...monitor.config,
-    cache_polling_protocol: monitor.pollingProtocol,
+    // Every group has this default, which must not keep pods without IPv6 from applying their IPv4 result to both.
+    cache_polling_protocol: monitor.pollingProtocol === 'both' ? null : monitor.pollingProtocol,
     health_protocol: monitor.healthProtocol,
     stat_polling: monitor.statPolling === true,
     stat_polling_on_demand: monitor.statPolling === 'onDemand' || null,

@@ -12,7 +12,14 @@ import { projectFolder } from '../../../common/program-info.ts';
 import type * as Program from '../../../monitor/traffic-monitor.ts';
 import { disk, diskPromises } from './disk.ts';
 import { currentMachine } from './machine.ts';
-import { Agent, connect, connectSecurely, createSecureServer, createServer } from './sockets.ts';
+import {
+  Agent,
+  connect,
+  connectSecurely,
+  createSecureServer,
+  createServer,
+  createSocket,
+} from './sockets.ts';
 import { Worker, zlib } from './threads.ts';
 import { timeGlobals, timerPromises } from './timers.ts';
 
@@ -33,12 +40,13 @@ const PURE =
 
 /** What the monitor may use of all other modules. Any other function of them throws. */
 const MODULES: Readonly<Record<string, object>> = {
+  dgram: { createSocket },
   fs: disk,
   'fs/promises': diskPromises,
   http: { Agent, createServer, request, ClientRequest, globalAgent, maxHeaderSize },
   https: { createServer: createSecureServer },
   net: { connect, isIP, isIPv4, isIPv6 },
-  os: { networkInterfaces, hostname: (): string => 'simulated' },
+  os: { hostname: (): string => 'simulated' },
   perf_hooks: {
     PerformanceObserver: class {
       observe(): void {}
@@ -51,11 +59,6 @@ const MODULES: Readonly<Record<string, object>> = {
   worker_threads: { Worker, markAsUncloneable: (): void => {} },
   zlib,
 };
-
-function networkInterfaces(): object {
-  const ipv6 = currentMachine().options.hasIpv6 ? [{ address: '2001:db8::1', family: 'IPv6' }] : [];
-  return { eth0: [{ address: '192.0.2.1', family: 'IPv4' }, ...ipv6] };
-}
 
 function requireSimulated(specifier: string): unknown {
   const name = specifier.replace(/^node:/, '');

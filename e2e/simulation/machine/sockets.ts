@@ -58,6 +58,11 @@ class SimulatedSocket extends Duplex {
   connect({ host, port, onread }: Target, handshakes: string[]): this {
     this.#handshakes = handshakes;
     this.#onread = onread;
+    const code = this.#machine.options.hostError(host);
+    if (code !== null)
+      return this.destroy(
+        Object.assign(systemError('connect', code), { message: `connect ${code} - Local (:0)` }),
+      );
     if (onread !== undefined) this.resume();
     const client: Endpoint = (packet) => this.#machine.deliver(() => this.receive(packet));
     return this.use(this.#machine.options.connect(host, Number(port), client));
@@ -149,6 +154,18 @@ export const connect = (target: Target): Duplex => new SimulatedSocket('client')
 /** Opens a TLS connection. */
 export const connectSecurely = (target: Target): Duplex =>
   new SimulatedSocket('client').connect(target, ['connect', 'secureConnect']);
+
+/** Returns a UDP socket, which can only look up a route. */
+export const createSocket = (): object => ({
+  once() {
+    return this;
+  },
+  connect(_port: number, address: string, done: (error?: Error) => void): void {
+    const code = currentMachine().options.hostError(address);
+    done(code === null ? undefined : systemError('connect', code));
+  },
+  [Symbol.asyncDispose]: async (): Promise<void> => {},
+});
 
 /** The agent for Traffic Ops. */
 export class Agent extends http.Agent {

@@ -16,6 +16,8 @@ const COMPARISONS = ['cache up', 'cache down', 'service up'];
 const KINDS = [
   { kind: 'sequences', checks: ['healthy', 'down'], inCi: 30, chosen: [], fixed: 30, drawn: 1000 },
   { kind: 'crashes', checks: ['healthy', 'down'], inCi: 12, chosen: [], fixed: 20, drawn: 500 },
+  { kind: 'legacy', checks: ['healthy', 'down'], inCi: 8, chosen: [], fixed: 20, drawn: 500 },
+  { kind: 'busy', checks: ['healthy', 'down'], inCi: 6, chosen: [], fixed: 20, drawn: 500 },
   { kind: 'groups', checks: PROMISES, inCi: 6, chosen: [10, 25], fixed: 200, drawn: 1000 },
   { kind: 'sites', checks: PROMISES, inCi: 4, chosen: [9, 13, 14], fixed: 40, drawn: 300 },
   { kind: 'mixed', checks: COMPARISONS, inCi: 20, chosen: [], fixed: 20, drawn: 700 },

@@ -2,7 +2,7 @@
  * `traffic-monitor --check`: the steps of a start, without a listener and without writing. See
  * docs/operations/check-command.md.
  */
-import { monitorName } from '../../../common/ids.ts';
+import { type MonitorName, monitorName } from '../../../common/ids.ts';
 import { messageOf } from '../../../common/log.ts';
 import { plural } from '../../../common/message-text.ts';
 import { pollingProblem } from '../../../common/snapshot/cache-probes.ts';
@@ -16,7 +16,7 @@ import { cdnFileName, type Settings, shortHostname } from '../../config/settings
 import { type AssignmentState, MissingAssignmentError } from '../../fleet/plans/group-plan.ts';
 import type { Plan } from '../../fleet/plans/plan.ts';
 import { CacheAccess } from '../../pipeline/cache-access.ts';
-import { familiesOfHost } from '../../pipeline/host-families.ts';
+import { familiesOfHost, forHost, sampleAddresses } from '../../pipeline/host-families.ts';
 import { withStatDemand } from '../../pipeline/stat-demand.ts';
 import { parameterWarnings } from '../../planning/parameter-warnings.ts';
 import { planMonitoring } from '../../planning/plan.ts';
@@ -160,7 +160,8 @@ async function checkPlan(
   report: Report,
 ): Promise<Plan | null> {
   const { cdn, monitoring, crConfig } = snapshot;
-  const inForce = withStatDemand(settings.monitor, monitoring);
+  const hostFamilies = await familiesOfHost(sampleAddresses(monitoring));
+  const inForce = withStatDemand(forHost(settings.monitor, hostFamilies), monitoring);
   const taken = new Date((crConfig.stats.date ?? 0) * 1000).toJSON();
   const counts = `${plural(monitoring.caches.size, 'cache')}, ${plural(monitoring.monitors.size, 'monitor')}`;
   report.ok(`snapshot of CDN ${cdn}, taken at ${taken}: ${counts}`);
@@ -173,16 +174,17 @@ async function checkPlan(
     report.warnByProfile(
       new DeliveryServiceLookup(deliveryServiceHosts(monitoring, crConfigServices)).warnings,
     );
+  const self = monitorName(shortHostname(settings));
   try {
     const plan = planMonitoring({
       snapshot,
       crConfigServices,
       assignment,
-      hostFamilies: familiesOfHost(),
+      hostFamilies,
       settings: inForce,
-      self: monitorName(shortHostname(settings)),
+      self,
     });
-    report.warnByProfile([...plan.warnings, ...quorumWarnings(plan)]);
+    report.warnByProfile([...plan.warnings, ...quorumWarnings(plan, self)]);
     for (const line of protectionLines(plan.caches.health.monitoredCaches, snapshot.source === 'file'))
       report.note(line);
     failIfNoneIsPollable(plan, report);
@@ -202,11 +204,24 @@ function failIfNoneIsPollable({ caches: { health, monitoring } }: Plan, report: 
     report.fail('snapshot', 'no REPORTED cache can be polled, so all would be down: see the warnings above');
 }
 
-function quorumWarnings({ peers: { quorumMin, targets } }: Plan): readonly string[] {
+function quorumWarnings(
+  { peers: { quorumMin, targets }, caches }: Plan,
+  self: MonitorName,
+): readonly string[] {
   if (quorumMin <= 0) return [];
   const facts = `peer_optimistic_quorum_min is ${quorumMin}, and this monitor has ${plural(targets.length, 'peer')}`;
   if (targets.length < 2) return [`${facts}: it has no effect with fewer than two`];
-  if (quorumMin < targets.length) return [];
-  const when = quorumMin > targets.length ? 'always' : 'whenever one peer is down';
-  return [`${facts}: /publish/CrStates returns 503 ${when}; lower it`];
+  if (quorumMin >= targets.length) {
+    const when = quorumMin > targets.length ? 'always' : 'whenever one peer is down';
+    return [`${facts}: /publish/CrStates returns 503 ${when}; lower it`];
+  }
+  // Any monitor's check names them all, because the survivor is rarely the one that is checked.
+  const all = [self, ...targets.map(({ peer }) => peer)];
+  const places = Map.groupBy(all, (name) => caches.monitoring.monitors.get(name)?.cachegroup || name);
+  return [...places].flatMap(([cachegroup, lost]) => {
+    const left = all.filter((name) => !lost.includes(name));
+    return left.length === 0 || left.length > quorumMin
+      ? []
+      : `${facts}: the loss of cachegroup ${cachegroup} would end the quorum, so ${left.join(', ')} would return 503, and routers would keep using its caches; remove the key, or spread the monitors`;
+  });
 }

@@ -4,10 +4,12 @@ import { type GroupName, groupName, type MonitorName } from '../../../common/ids
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
+import type { MonitorLogs } from '../../log/logs.ts';
 import type { SitePem } from './certificate.ts';
 import { type FailuresOf, MemberRotation } from './member-rotation.ts';
 import { MissingRoutes } from './missing-routes.ts';
 import { MonitorClient } from './monitor-client.ts';
+import { OtherCdns } from './other-cdns.ts';
 import { monitorUrl, type PeerTarget } from './peer-targets.ts';
 
 export interface Member {
@@ -61,6 +63,7 @@ export class Link {
 export interface LinksOptions {
   readonly self: MonitorName;
   readonly userAgent: string;
+  readonly logs?: MonitorLogs;
   /** This site's certificate; null without the key `site`. */
   readonly siteFiles?: { readonly current: { readonly pem: SitePem } } | null;
   /** Absent in legacy mode, where each link has one member. */
@@ -75,6 +78,7 @@ export interface LinksOptions {
 export class Links {
   readonly client: MonitorClient;
   readonly missing: MissingRoutes;
+  readonly cdns: OtherCdns;
   readonly #options: LinksOptions;
   #all: readonly Link[] = [];
 
@@ -82,6 +86,7 @@ export class Links {
     const { userAgent, siteFiles, onTimed, now = monotonicNow } = options;
     const sitePem = siteFiles ? () => siteFiles.current.pem : undefined;
     this.#options = options;
+    this.cdns = new OtherCdns(options.logs?.for('config'));
     this.missing = new MissingRoutes(now);
     this.client = new MonitorClient(userAgent, sitePem, this.missing, (url, durationMs) => {
       const link = this.#all.find(({ members }) => members.some((one) => url.startsWith(`${one.url}/`)));

@@ -356,7 +356,12 @@ export class GroupPeering implements VerdictTopic {
     }
     const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
     const polled = {
-      ...parsePeerPoll(kind === 'member' ? member : group, shownUrl, { ...times, outcome }),
+      ...parsePeerPoll(
+        kind === 'member' ? member : group,
+        shownUrl,
+        { ...times, outcome },
+        this.#options.links.cdns,
+      ),
       peer: group,
     };
     if (polled.outcome.kind === 'error' || kind === 'member') return { polled, known: [] };

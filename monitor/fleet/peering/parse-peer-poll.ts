@@ -4,6 +4,7 @@ import { readPeerAnswer } from '../../peers/peer-answer.ts';
 import type { PolledPeer } from '../../peers/peer-states.ts';
 import type { FetchFailure } from '../../poll/fetch-failure.ts';
 import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
+import type { OtherCdns } from '../links/other-cdns.ts';
 
 /** A failure has a `loss` if its request knows more than the status. */
 type Outcome = FetchOutcome & { readonly loss?: Loss | undefined };
@@ -15,8 +16,16 @@ export function parsePeerPoll<Name extends string>(
   peer: Name,
   url: string,
   { endMs, monotonicMs, outcome }: PeerPoll,
+  cdns?: OtherCdns,
 ): PolledPeer<Name> {
-  return { peer, endMs, monotonicMs, outcome: parseOutcome(`id ${peer} url ${url}`, outcome, endMs) };
+  const request = `id ${peer} url ${url}`;
+  const parsed = parseOutcome(request, outcome, endMs);
+  if (parsed.kind === 'answer' && parsed.answer.cdn !== undefined) cdns?.note(peer, url, parsed.answer.cdn);
+  const problem = parsed.kind === 'answer' && cdns?.problemAt(url);
+  return {
+    ...{ peer, endMs, monotonicMs },
+    outcome: problem ? { kind: 'error', reason: `${request} ${problem}`, loss: 'unusable' } : parsed,
+  };
 }
 
 function parseOutcome(request: string, outcome: Outcome, endMs: number): PolledPeer<string>['outcome'] {

@@ -1,7 +1,9 @@
+import { monotonicNow } from '../../../common/time.ts';
 import { FINDINGS_HEADER } from '../../api/paths.ts';
 import { monitorBodies } from '../../poll/body-budget.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
+import { OpenFiles } from '../../poll/open-files.ts';
 import { secureUrl } from '../../poll/redirect.ts';
 
 /** Applies to all polled monitors. A change restarts all polling. */
@@ -12,7 +14,14 @@ export interface PeerPollOptions {
   readonly keepAlive: boolean;
   readonly accept: string;
   readonly maxBodyBytes: number;
+  /** As in `senderText`. */
+  readonly sender?: string;
 }
+
+/** Only a new connection shows the distance to a peer. */
+const MAX_CONNECTION_MS = 60_000;
+
+const UNLIMITED = new OpenFiles();
 
 /**
  * The connection to another monitor. A monitor that serves HTTPS redirects plain HTTP to it. That redirect is
@@ -23,18 +32,21 @@ export class PeerConnection {
   readonly #plain: CacheConnection;
   #secure: CacheConnection | null = null;
   #isClosed = false;
+  #connectedMs = monotonicNow();
 
   /** @param idleIntervals the connection is reused if it was idle for at most this many intervals, or a minute */
   constructor(url: string, userAgent: string, options: PeerPollOptions, idleIntervals: number) {
-    const { intervalMs, ...request } = options;
+    const { intervalMs, sender = '1', ...request } = options;
     const idleMs = Math.max(60_000, intervalMs * idleIntervals);
-    const headerLines = [`${FINDINGS_HEADER}: 1`];
-    this.#options = { ...request, url, fqdn: '', userAgent, headerLines, idleMs, budget: monitorBodies };
+    const headerLines = [`${FINDINGS_HEADER}: ${sender}`];
+    const limits = { idleMs, budget: monitorBodies, files: UNLIMITED };
+    this.#options = { ...request, ...limits, url, fqdn: '', userAgent, headerLines };
     this.#plain = new CacheConnection(this.#options);
   }
 
   /** Sends one request. Calls `done` exactly once, unless the connection is closed first. */
   fetch(done: (outcome: FetchOutcome) => void): void {
+    if (monotonicNow() - this.#connectedMs >= MAX_CONNECTION_MS) this.reconnect();
     if (this.#secure !== null) this.#fetchSecure(this.#secure, done);
     else {
       this.#plain.fetch((outcome) => {
@@ -51,6 +63,7 @@ export class PeerConnection {
 
   /** Makes the next request use a new socket. */
   reconnect(): void {
+    this.#connectedMs = monotonicNow();
     this.#plain.reconnect();
     this.#secure?.reconnect();
   }

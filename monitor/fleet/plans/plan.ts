@@ -15,6 +15,8 @@ export interface Plan {
   readonly peers: PeeringConfig;
   /** The groups, or null in legacy mode. */
   readonly groups: (GroupPlan & { readonly verdicts: VerdictsPlan }) | null;
+  /** What the rule for the own network needs in legacy mode, or null with groups. */
+  readonly ownNetwork: VerdictsPlan | null;
   /** Problems in Traffic Ops, the settings or the assignment that an administrator should correct. */
   readonly warnings: readonly Warning[];
 }

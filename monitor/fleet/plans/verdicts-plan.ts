@@ -1,5 +1,14 @@
 import type { GroupMember } from '../../../common/assignment/document.ts';
-import { type CacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
+import {
+  type CachegroupName,
+  type CacheName,
+  type CdnName,
+  cachegroupName,
+  type GroupName,
+  groupName,
+  type MonitorName,
+  monitorName,
+} from '../../../common/ids.ts';
 import { usesNetwork } from '../../../common/snapshot/cache-probes.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type CachePlan, missingFamily } from '../../pipeline/cache-plan.ts';
@@ -7,7 +16,8 @@ import { type PollTarget, planTargets } from '../../poll/poll-targets.ts';
 import { membersOf, Responsibility } from '../ownership/responsibility.ts';
 import type { CachePolling } from '../verdicts/address.ts';
 import { NO_SITES } from '../verdicts/places.ts';
-import type { VerdictsConfig } from '../verdicts/verdicts-config.ts';
+import { HERE, NO_CONFIG, type VerdictsConfig } from '../verdicts/verdicts-config.ts';
+import { citiesOf } from './cities.ts';
 import type { GroupPlan } from './group-plan.ts';
 
 export interface VerdictsPlan {
@@ -15,12 +25,50 @@ export interface VerdictsPlan {
   readonly polling: ReadonlyMap<CacheName, CachePolling>;
 }
 
+/** What the plans of both modes are made from. */
+export interface VerdictsInput {
+  readonly cdn: CdnName;
+  readonly self: MonitorName;
+  readonly caches: CachePlan;
+  readonly targets: readonly PollTarget[];
+  readonly hostFamilies: ReadonlySet<Family>;
+}
+
 /** A few ONLINE caches suffice to show that the network works. */
 const MAX_ONLINE_CACHES = 50;
 
 const namesOf = (members: readonly GroupMember[]): readonly MonitorName[] => members.map(({ name }) => name);
 
-/** Returns what the state machine needs to know of a plan. */
+const cachegroupsOf = ({ health }: CachePlan): readonly CachegroupName[] => [
+  ...new Set(health.monitoredCaches.map(({ server }) => server.cachegroup)),
+];
+
+/** Returns the part of a plan that does not depend on other monitors. */
+function planAlone({ cdn, self, caches, targets, hostFamilies }: VerdictsInput): VerdictsPlan {
+  const { health, monitoring, parameters, settings } = caches;
+  // Thousands of caches are polled alike, and share one object.
+  const shared = new Map<string, CachePolling>();
+  const pollingOf = ({ timeoutMs, probes }: PollTarget): CachePolling => {
+    const families = probes.map(({ family }) => family);
+    return shared.getOrInsertComputed(`${timeoutMs} ${families}`, () => ({ timeoutMs, families }));
+  };
+  const config: VerdictsConfig = {
+    ...NO_CONFIG,
+    cdn,
+    cities: citiesOf(monitoring, self),
+    uplink: settings.uplink,
+    pollingProtocol: settings.cachePollingProtocol,
+    intervalMs: parameters.healthIntervalMs,
+    peerIntervalMs: parameters.peerIntervalMs,
+    longestTimeoutMs: targets.reduce((longest, { timeoutMs }) => Math.max(longest, timeoutMs), 0),
+    hasCachesInService: health.monitoredCaches.some(({ status }) => status === 'REPORTED'),
+    missingFamily: missingFamily(hostFamilies),
+    usesNetwork: targets.some(({ probes }) => probes.some(usesNetwork)),
+  };
+  return { config, polling: new Map(targets.map((target) => [target.cache, pollingOf(target)])) };
+}
+
+/** Returns what the state machine needs to know of a plan with groups. */
 export function planVerdicts(
   {
     assignment: { document },
@@ -28,57 +76,82 @@ export function planVerdicts(
     ownership,
     sites,
   }: Pick<GroupPlan, 'assignment' | 'otherGroups' | 'ownership' | 'sites'>,
-  { health, monitoring, parameters, settings }: CachePlan,
-  targets: readonly PollTarget[],
-  hostFamilies: ReadonlySet<Family>,
+  input: VerdictsInput,
 ): VerdictsPlan {
-  // Thousands of caches are polled alike, and share one object.
-  const shared = new Map<string, CachePolling>();
-  const pollingOf = ({ timeoutMs, probes }: PollTarget): CachePolling => {
-    const families = probes.map(({ family }) => family);
-    return shared.getOrInsertComputed(`${timeoutMs} ${families}`, () => ({ timeoutMs, families }));
-  };
+  const { health, monitoring, parameters, settings } = input.caches;
+  const { config: alone, polling } = planAlone(input);
   const online = planTargets(monitoring, settings.cachePollingProtocol, ['ONLINE']).targets;
-  const onlineCaches = online.slice(0, MAX_ONLINE_CACHES).flatMap((target) => {
-    const server = monitoring.caches.get(target.cache);
+  const onlineCaches = online.slice(0, MAX_ONLINE_CACHES).flatMap(({ cache, probes }) => {
+    const server = monitoring.caches.get(cache);
     return server
-      ? [{ name: server.name, cachegroup: server.cachegroup, families: pollingOf(target).families }]
+      ? { name: cache, cachegroup: server.cachegroup, families: probes.map(({ family }) => family) }
       : [];
   });
-  const isDeveloperMonitor = settings.developerCaches.length > 0;
+  const isHere = ({ name }: GroupMember): boolean => {
+    const monitor = monitoring.monitors.get(name);
+    // Only the operator writes a ConfigMap, and its groups share a cluster.
+    return (
+      settings.assignmentConfigMap !== null ||
+      (monitor !== undefined && alone.cities.get(monitor.cachegroup) === HERE)
+    );
+  };
   const staffed = otherGroups.filter(({ members }) => members.length > 0);
-  const cachegroups = new Set(health.monitoredCaches.map(({ server }) => server.cachegroup));
   const responsibility = new Responsibility(document, monitorName(''), { liveMembers: new Set() });
+  const owners = new Map(cachegroupsOf(input.caches).map((one) => [one, responsibility.ownersOf(one)]));
   const config: VerdictsConfig = {
-    cdn: document.cdn,
+    ...alone,
     group: document.group,
     members: namesOf(membersOf(document)),
     groups: new Map(
-      staffed.map(({ name, members, cachegroups }) => [name, { members: namesOf(members), cachegroups }]),
+      staffed.map(({ name, members, cachegroups }) => [
+        name,
+        { members: namesOf(members), cachegroups, isHere: members.some(isHere) },
+      ]),
     ),
-    owners: new Map(Array.from(cachegroups, (one) => [one, responsibility.ownersOf(one)])),
-    uplink: settings.uplink,
+    owners,
+    homes: owners,
     sites: sites?.verdicts ?? NO_SITES,
     protocol: settings.healthProtocol,
-    pollingProtocol: settings.cachePollingProtocol,
     secondOpinionMs: settings.secondOpinionMs,
     // No cache may go unreported for longer than a takeover between sites takes.
     groupFailoverMs: Math.min(
       ownership.groupFailoverMs,
       sites?.takeover.failoverMs || Number.POSITIVE_INFINITY,
     ),
-    intervalMs: parameters.healthIntervalMs,
-    peerIntervalMs: parameters.peerIntervalMs,
-    longestTimeoutMs: targets.reduce((longest, { timeoutMs }) => Math.max(longest, timeoutMs), 0),
     // A cache is known after two polls, and the first may be one interval away.
     startTimeoutMs:
       4 * Math.max(parameters.healthIntervalMs, settings.statPolling ? parameters.statIntervalMs : 0),
     hasStatPolls: settings.statPolling,
-    hasCachesInService: health.monitoredCaches.some(({ status }) => status === 'REPORTED'),
-    missingFamily: missingFamily(hostFamilies),
     unpollable: health.unpollable,
-    usesNetwork: !isDeveloperMonitor && targets.some(({ probes }) => probes.some(usesNetwork)),
+    usesNetwork: settings.developerCaches.length === 0 && alone.usesNetwork,
     onlineCaches,
   };
-  return { config, polling: new Map(targets.map((target) => [target.cache, pollingOf(target)])) };
+  return { config, polling };
+}
+
+/** The same in legacy mode. This monitor owns all caches, and the peers of each cachegroup count as one group. */
+export function planOwnNetwork(peers: readonly MonitorName[], input: VerdictsInput): VerdictsPlan {
+  const { config: alone, polling } = planAlone(input);
+  const { self, caches } = input;
+  const cachegroups = cachegroupsOf(caches);
+  const cityOf = (cachegroup: CachegroupName): string => alone.cities.get(cachegroup) ?? cachegroup;
+  const placeOf = (monitor: MonitorName): CachegroupName =>
+    caches.monitoring.monitors.get(monitor)?.cachegroup || cachegroupName(monitor);
+  const byPlace = Map.groupBy([self, ...peers], placeOf);
+  const homesOf = (cachegroup: CachegroupName): readonly GroupName[] =>
+    [...byPlace.keys()].filter((place) => cityOf(place) === cityOf(cachegroup)).map(groupName);
+  const homes = new Map(cachegroups.map((one) => [one, homesOf(one)]));
+  const group = groupName(placeOf(self));
+  const others = [...byPlace].flatMap(([place, members]) => {
+    const [name, isHere] = [groupName(place), cityOf(place) === HERE];
+    const near = cachegroups.filter((one) => homes.get(one)?.includes(name));
+    return name === group ? [] : [[name, { members, cachegroups: near, isHere }] as const];
+  });
+  const config: VerdictsConfig = {
+    ...{ ...alone, group, homes, trustsRefusals: true },
+    members: byPlace.get(placeOf(self)) ?? [],
+    groups: new Map(others),
+    owners: new Map(cachegroups.map((one) => [one, [group]])),
+  };
+  return { config, polling };
 }

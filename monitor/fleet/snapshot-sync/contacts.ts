@@ -61,6 +61,7 @@ export class Contacts implements Topic {
       return known?.url === member.url ? known : { ...member, state: null, outcome: null, askedMs: NEVER };
     };
     this.#config = config;
+    this.#links.cdns.own = config.cdn;
     this.#byName = new Map(
       config.links.flatMap(({ members }) => members.map((one) => [one.name, contactOf(one)])),
     );
@@ -99,6 +100,7 @@ export class Contacts implements Topic {
     const result = await this.#fetch(contact, request).catch((error) =>
       lacksRoute(error) ? 'unknown' : 'failed',
     );
+    if (typeof result === 'object') this.#links.cdns.note(name, contact.url, result.cdn);
     const state = typeof result === 'object' && result.cdn === this.#config.cdn ? result : null;
     contact.outcome = state !== null ? 'answered' : result === 'failed' ? result : 'unknown';
     if (state !== null) this.#store(contact, state, nowMs);

@@ -1,5 +1,6 @@
 import { Blindness } from './blindness.ts';
 import { Deputies } from './deputies.ts';
+import { Memory } from './memory.ts';
 import type { Effect, Input } from './messages.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { OwnNetwork } from './own-network.ts';
@@ -13,6 +14,7 @@ import { Uplink } from './uplink.ts';
 export class Knowledge extends Records {
   readonly resting: RestingCaches = new RestingCaches(this);
   readonly uplink: Uplink = new Uplink(this);
+  readonly memory: Memory = new Memory(this);
   readonly network: OwnNetwork = new OwnNetwork(this);
   readonly blindness: Blindness = new Blindness(this);
   readonly deputies: Deputies = new Deputies(this);
@@ -30,6 +32,7 @@ export type KnownToOthers = Readonly<
     caches: Readonly<Omit<ObservedCaches, 'apply' | 'update' | 'ensureAddress' | 'extendWaits'>>;
     resting: Readonly<Pick<RestingCaches, 'summaries' | 'ownCount'>>;
     uplink: Pick<Uplink, 'own' | 'isBeyond'>;
+    memory: Pick<Memory, 'collect'>;
     network: Pick<OwnNetwork, 'beyondMs' | 'cutOffReason'>;
     blindness: Readonly<Pick<Blindness, 'reason' | 'uplinkProblem'>>;
     awaitsDeputies: boolean;

@@ -20,11 +20,15 @@ export interface Moment {
   readonly wallMs: number;
   /** As in `EventLoopStalls`. */
   readonly stretch: number;
+  /** As in `OwnDelay`. */
+  readonly delayMs: number;
 }
 
 export type Input = Readonly<
   /** There is a new plan, which `CacheStates` has applied already. */
   | ({ kind: 'config'; config: VerdictsConfig; isStarting: boolean } & CachesPlan)
+  /** This follows the first plan. */
+  | { kind: 'remembered'; cachegroups: KnownCachegroups }
   /** These states have changed. `isStarting` is true until each own cache has had enough polls. */
   | { kind: 'local'; states: readonly LocalState[]; isStarting: boolean }
   /** `TICK_MS` has passed. The news of other groups takes `newsDelayMs` longer than usual. */
@@ -56,6 +60,8 @@ export type Input = Readonly<
   | { kind: 'uplink-worked'; group: GroupName; timeMs: number }
   /** A member of a group has no report, because it has no snapshot or no assignment yet. */
   | { kind: 'starting'; group: GroupName }
+  /** A peer has caches up. It does not say when they have responded. */
+  | { kind: 'reached'; timeMs: number; isHidden: boolean }
   /** These monitors were running at this time, and have said nothing more about themselves. */
   | { kind: 'heard'; monitors: readonly MonitorId[]; timeMs: number }
   /** What a report says about monitors, and then about caches. */
@@ -109,6 +115,18 @@ export interface SharedTimes {
   receivedMs: number;
   lastPollMs: number | null;
 }
+
+/** What a monitor knew of a cachegroup before its restart. */
+export interface KnownCachegroup {
+  /** The families over which it had answered this monitor. */
+  readonly reached: readonly Family[];
+  /** Null if its distance was unclear. */
+  readonly roundTripMs: number | null;
+  /** Its caches that were available over each family. */
+  readonly available: Readonly<Record<Family, ReadonlySet<CacheName>>>;
+}
+
+export type KnownCachegroups = ReadonlyMap<CachegroupName, KnownCachegroup>;
 
 /** An observation that applies to each of these caches. */
 export interface Observed<Cache = CacheName> {

@@ -1,9 +1,18 @@
 import { FAILED, PASSED } from '../../health/overload.ts';
+import { isStuck, type Response } from '../../health/response.ts';
 import { FROM_AFAR, Streak } from '../../health/streak.ts';
 import type { Address } from './address.ts';
 import type { Knowledge } from './knowledge.ts';
 import { isAnswer } from './observation.ts';
-import { JITTER_MS, NEVER, networkToleranceMs, refutingMs, roundMs, twoReportsMs } from './timing.ts';
+import {
+  JITTER_MS,
+  NEVER,
+  networkToleranceMs,
+  noRouteMs,
+  refutingMs,
+  roundMs,
+  twoReportsMs,
+} from './timing.ts';
 
 /** The polls of one address that have failed in a row. */
 export interface Failures {
@@ -18,6 +27,8 @@ export interface Failures {
   attemptMs: number;
   /** The time of the latest retry or failure. */
   latestMs: number;
+  /** How the latest failed poll has ended. */
+  response: Response;
   /** The time at which another poll is due, or infinity. */
   repeatMs: number;
   /** True if the network worked shortly before that request. */
@@ -59,6 +70,7 @@ export class OwnFailures {
   /** Returns true if the failures are confirmed now. */
   confirm(address: Address, failures: Failures, nowMs: number): boolean {
     if (failures.isConfirmed) return true;
+    if (this.isExcused(address, failures)) return false;
     if (address.cache.state.monitored.isFar && !this.#hasFailedTwice(address, failures)) return false;
     const { cachegroup, timeoutMs, addresses } = address.cache;
     const { network, config, self } = this.#known;
@@ -89,6 +101,21 @@ export class OwnFailures {
     return failures.isConfirmed;
   }
 
+  /**
+   * Returns true if the latest request never left this host, and there is a state to keep. That ends when the cache is
+   * dead over its other IP family. A missing route counts after a while, because it may have gone with the cache's site.
+   */
+  isExcused(address: Address, { response, sinceMs, latestMs }: Failures): boolean {
+    const { memory, config } = this.#known;
+    if (!isStuck(response) || (address.last ?? memory.lastStateOf(address)) === null) return false;
+    const isDead = (one: Address): boolean => {
+      const other = this.#failures.get(one);
+      return other?.isConfirmed === true && !isStuck(other.response);
+    };
+    if (address.cache.addresses.some(isDead)) return false;
+    return response !== 'no-route' || latestMs - sinceMs < noRouteMs(config);
+  }
+
   /** The first failure may be a recent one of any cache of the cachegroup, if none has answered since. */
   #hasFailedTwice({ path }: Address, { polls, sinceMs }: Failures): boolean {
     const { self, config } = this.#known;
@@ -108,12 +135,13 @@ export class OwnFailures {
       nowMs - answeredMs > refutingMs(config, cache.addresses.length, cache.timeoutMs) &&
       !observations.some(isAnswer);
     if (known !== undefined && startMs - known.latestMs < maxGapMs && !isOutdated) return known;
-    const failures = {
+    const failures: Failures = {
       sinceMs: nowMs,
       refusedMs: isRefused ? nowMs : NEVER,
       retriedMs: NEVER,
       attemptMs: NEVER,
       latestMs: nowMs,
+      response: 'none',
       repeatMs: Infinity,
       polls: new Streak(),
       hadNetwork: false,

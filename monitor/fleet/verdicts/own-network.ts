@@ -1,4 +1,4 @@
-/** See "The own network" in docs/internals/distributed-mode.md. */
+/** See docs/internals/own-network.md. */
 
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
@@ -6,7 +6,8 @@ import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { reachedCache } from '../../health/response.ts';
 import { CatchUp } from './catch-up.ts';
 import { FAMILIES } from './families.ts';
-import { type LiveCachegroup, liveCachegroups } from './live-cachegroups.ts';
+import { isUndecided, type LiveCachegroup, liveCachegroups } from './live-cachegroups.ts';
+import type { Memory } from './memory.ts';
 import type { GroupResponse, PollEnd } from './messages.ts';
 import { Moments } from './moments.ts';
 import { pathKey } from './paths.ts';
@@ -16,7 +17,7 @@ import { maxSilenceMs, NEVER, REQUEST_MS } from './timing.ts';
 import type { Uplink } from './uplink.ts';
 import type { VerdictsConfig } from './verdicts-config.ts';
 
-type Known = Records & { readonly uplink: Uplink };
+type Known = Records & { readonly uplink: Uplink; readonly memory: Memory };
 
 /** Where distances do not show it, fewer than one in this many cachegroups are taken to be behind the uplink. */
 const ONE_IN = 3;
@@ -80,28 +81,37 @@ export class OwnNetwork {
     this.#live = null;
   }
 
-  /** Records what a poll or a probe says about the network. */
-  cachePolled(cachegroup: CachegroupName, poll: PollEnd, isUsable: boolean): void {
-    const { uplink, config, nowMs } = this.#known;
+  /** Records what a poll or a probe says about the network. Returns true if it counts as a response of the cache. */
+  cachePolled(cachegroup: CachegroupName, poll: PollEnd, isUsable: boolean): boolean {
+    const { uplink, memory, config, nowMs } = this.#known;
     const { response, durationMs, endMs } = poll;
     const record = this.#recordOf(cachegroup);
     const sentMs = endMs - durationMs;
     let workedMs = sentMs;
-    if (reachedCache(response)) {
+    const isFromHost = !reachedCache(response) && uplink.isFromHost(cachegroup, poll);
+    const isRefusal = response === 'refused' || response === 'broken';
+    // Only the distance tells a firewall on this side from the host.
+    const isTrusted =
+      config.trustsRefusals && isRefusal && (isFromHost || uplink.distanceOf(cachegroup) !== 'far');
+    if (reachedCache(response) || isRefusal) memory.stopPresuming(cachegroup);
+    if (reachedCache(response) || isTrusted) {
       if (isUsable) uplink.answered(cachegroup, poll);
       // A partial response ends with the timeout of the other request.
-      if (response !== 'partial') workedMs = provenMs(record.fastestPolls, sentMs, endMs);
+      if (response === 'some') workedMs = provenMs(record.fastestPolls, sentMs, endMs);
+      else if (isTrusted) workedMs = endMs;
       if (workedMs - record.responses.latestMs > maxSilenceMs(config)) record.steadyMs = workedMs;
       record.responses.add(workedMs);
       this.#anyCache.add(workedMs);
       this.cachesReached(nowMs);
-    } else if (uplink.isFromHost(cachegroup, poll)) {
+    } else if (isFromHost) {
       // The refusal may be that of a retry, after an outage.
       if (response === 'refused') workedMs = endMs;
       record.handshakes.add(workedMs);
-    } else return;
+    } else return false;
     // An HTTP error may come from a firewall on this side of the uplink.
-    if ((isUsable || response !== 'some') && uplink.isFar(cachegroup)) this.#beyondUplink.add(workedMs);
+    const isProof = isUsable || response === 'partial' || isFromHost;
+    if (isProof && uplink.isFar(cachegroup)) this.#beyondUplink.add(workedMs);
+    return response === 'some' || isTrusted;
   }
 
   /** Records that a cache responded to another monitor. */
@@ -162,7 +172,7 @@ export class OwnNetwork {
     const { caches, nowMs } = this.#known;
     const { beyondMs } = this;
     const isUnexplained = [...caches.doubts].some(
-      ({ decision, doubtMs }) => decision.row === 'unknown' && (doubtMs ?? NEVER) > beyondMs,
+      (address) => isUndecided(address) && (address.doubtMs ?? NEVER) > beyondMs,
     );
     if (!isUnexplained) return [];
     const sample = this.#sample(!this.hearsNoGroup);
@@ -217,19 +227,23 @@ export class OwnNetwork {
    * @param missedMs the time from which the failing cachegroup should have answered
    */
   #sample(hasGroupResponded: boolean, missedMs = NEVER): readonly LiveCachegroup[] | null {
-    const { uplink, paths, self } = this.#known;
+    const { uplink, paths, self, config } = this.#known;
     const isOwnedBy = (groups: readonly GroupName[], { name }: LiveCachegroup): boolean =>
-      this.#known.ownersOf(name).some((owner) => groups.includes(owner));
+      uplink.homesOf(name).some((owner) => groups.includes(owner));
+    const wasReached = (name: CachegroupName): boolean =>
+      uplink.distanceOf(name) === null &&
+      FAMILIES.some((family) => paths.hasReached(self, pathKey(family, name)));
     // A cachegroup of unknown distance may be far if it is silent too, or answered this monitor before its restart.
-    const isFar = ({ name, answeredMs, silentMs }: LiveCachegroup): boolean =>
-      uplink.isFar(name) ??
-      (silentMs !== null ||
-        answeredMs < missedMs ||
-        FAMILIES.some((family) => paths.hasReached(self, pathKey(family, name))));
+    const mayBeFar = ({ name, answeredMs, silentMs }: LiveCachegroup): boolean =>
+      answeredMs > NEVER &&
+      !uplink.isNear(name) &&
+      (silentMs !== null || answeredMs < missedMs || wasReached(name));
+    const isFar = (one: LiveCachegroup): boolean => uplink.isFar(one.name) === true || mayBeFar(one);
     const beyond = uplink.expected.filter((group) => uplink.isBeyond(group));
     const here = this.#liveCachegroups().filter((one) => !isOwnedBy(beyond, one));
     const near = here.filter((one) => !isFar(one));
-    const places = uplink.count(beyond) + here.length - near.length;
+    const far = new Set(here.filter(isFar).map(({ name }) => config.cities.get(name) || name));
+    const places = uplink.count(beyond) + far.size;
     if (this.suggestsCutOff(beyond, places)) return [];
     if (hasGroupResponded || !this.suggestsCutOff(uplink.expected)) return near.length > ONE_IN ? near : null;
     return near.filter((one) => !isOwnedBy([self.group], one));

@@ -68,20 +68,20 @@ export class OwnPolls {
     const { isUsable, finding } = poll;
     const address = caches.find(poll.cache, poll.family);
     if (address === undefined) return;
-    this.recordResponse(address, poll, isUsable);
+    const response = this.recordResponse(address, poll, isUsable) ? 'some' : poll.response;
     if (poll.showsReach) caches.reached.add(address);
-    const { response, durationMs, endMs } = poll;
+    const { durationMs, endMs } = poll;
     if (finding !== null)
       this.record(address, { ...finding, response, durationMs, endMs, isScheduled: true });
     else if (isUsable && poll.poller === 'health') this.#forgetFailures(address);
     this.release(poll.cache);
   }
 
-  /** Records what a poll says about this monitor's network and its path. */
-  recordResponse({ cache, path }: Address, poll: PollEnd, isUsable: boolean): void {
+  /** Records what a poll says about this monitor's network and its path. Returns true if it counts as a response. */
+  recordResponse({ cache, path }: Address, poll: PollEnd, isUsable: boolean): boolean {
     const { self, paths, network } = this.#known;
-    network.cachePolled(cache.cachegroup, poll, isUsable);
     if (isUsable) paths.mergePath(self, path, { answeredMs: poll.endMs });
+    return network.cachePolled(cache.cachegroup, poll, isUsable);
   }
 
   /** Records what a poll says about its cache. */
@@ -170,7 +170,7 @@ export class OwnPolls {
   }
 
   #failed(address: Address, { response, durationMs, endMs, isScheduled }: OwnPoll, nowMs: number): Failures {
-    const { self, paths } = this.#known;
+    const { self, paths, memory } = this.#known;
     const { cache, path } = address;
     // After a stall, `nowMs - durationMs` would date a request from an outage after its end.
     const startMs = endMs - durationMs;
@@ -180,12 +180,17 @@ export class OwnPolls {
     failures.polls.add(FAILED);
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
     failures.latestMs = nowMs;
+    failures.response = response;
     if (!lacksResponse(response)) failures.isConfirmed = true;
     else if (this.#needsNewProof(address)) failures.isConfirmed = false;
-    const needsPoll = !this.#failures.confirm(address, failures, nowMs) && isUrgent(failures);
-    const needsProof = needsPoll || (failures.hadNetwork && !failures.isConfirmed);
+    const isOpen =
+      !this.#failures.confirm(address, failures, nowMs) && !this.#failures.isExcused(address, failures);
+    const needsPoll = isOpen && isUrgent(failures);
+    const needsProof = needsPoll || (isOpen && failures.hadNetwork);
     if (needsProof) this.#unconfirmed.set(address, nowMs + cache.timeoutMs);
     else this.#unconfirmed.delete(address);
+    const remembered = failures.isConfirmed || needsProof ? null : memory.lastStateOf(address);
+    if (remembered !== null && address.last === null) address.keepLastState(remembered);
 
     const known = self.paths.get(path);
     if (

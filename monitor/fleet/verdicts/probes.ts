@@ -93,7 +93,7 @@ export class Probes {
       const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
       // Polls keep their connections, so only probes measure handshakes.
       const distance = failingMs === null ? uplink.distanceOf(cachegroup) : null;
-      const measures = distance === 'unsure' || distance === 'far';
+      const measures = distance !== null && distance !== 'near';
       const isQuick = failingMs === null ? needsProof || distance === 'unsure' : failures <= QUICK_PROBES;
       const dueMs = isQuick
         ? startedMs + pace.longer(config.intervalMs)

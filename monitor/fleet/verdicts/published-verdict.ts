@@ -5,8 +5,8 @@ import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { type Cause, type Findings, HEALTHY, NO_CAUSE, type SecondOpinion } from '../../health/cause.ts';
 import { isProtected } from '../../health/damping.ts';
 import { explain, noted } from '../../health/explain.ts';
-import { lastKnown } from '../../health/explanation.ts';
 import { described, findingsOf, isEjection } from '../../health/findings.ts';
+import { lastStateCause } from '../../health/last-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
 import { statusText } from '../../health/status-text.ts';
@@ -47,12 +47,7 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
     });
     return withCause(described(statusText({ cause }), { ...findings, ...more }, explain(cause)));
   };
-  if (row === 'unknown') {
-    const groups = groupsOf(failures);
-    const text = `${statusText(by.verdict)}; last known state, the cache does not answer ${groups.join(', ')}`;
-    const explanation = lastKnown(explain(by.verdict.cause), groups);
-    return withCause(described(text, { ...findings, isLastState: true }, explanation));
-  }
+  if (row === 'unknown') return withCause(lastStateCause(by.verdict, groupsOf(failures)));
   if (!isAnswer(by)) {
     if (by.isVerdict) return plain;
     const first = failures.find((one) => one.isScheduled && isServing(one) === isServing(by)) ?? by;

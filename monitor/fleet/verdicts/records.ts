@@ -23,6 +23,8 @@ export class Records {
   wallMs = 0;
   /** How much longer than usual the news of other groups takes. */
   newsDelayMs = 0;
+  /** As in `OwnDelay`. */
+  delayMs = 0;
 
   constructor(name: MonitorName) {
     this.self = this.roster.register({ group: this.config.group, name, sharesPaths: true });

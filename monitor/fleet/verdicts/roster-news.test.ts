@@ -28,7 +28,7 @@ function rosterOf(members = ['emea-0', 'emea-1']) {
     ),
     sites: { ...NO_SITES, others: new Map([[tokyo, []]]) },
   };
-  const present = { config, pace: new Pace(config), nowMs: 0, wallMs: 0 };
+  const present = { config, pace: new Pace(config), nowMs: 0, wallMs: 0, delayMs: 0 };
   const roster = new Roster(present);
   roster.configure('emea-0');
   /** Returns the monitors that fall silent in this time. */

@@ -5,6 +5,7 @@ import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { FAILED, PASSED } from '../../health/overload.ts';
 import { Streak } from '../../health/streak.ts';
+import { Distance } from './distance.ts';
 import { NEVER } from './timing.ts';
 
 export interface MonitorId {
@@ -77,6 +78,10 @@ export interface ReportedUplink {
   readonly name?: string | undefined;
   /** The groups that share it. */
   readonly sharedWith?: readonly string[] | undefined;
+  /** As in `OwnDelay`. Each of its responses is that much later. */
+  readonly delayMs?: number | undefined;
+  /** Only from a peer: the cachegroups that are near it. */
+  readonly near?: readonly string[] | undefined;
 }
 
 /** A group or a site of the plan. */
@@ -96,7 +101,9 @@ export class GroupRow {
   /** How long its reports take now. */
   readonly roundTrips = new RecentMinimum();
   /** A large report takes long to write, so this has the times of all requests. */
-  readonly distance = new LastingMinimum();
+  readonly distance = new Distance();
+  /** The delays that it has reported. */
+  readonly delays = new LastingMinimum();
   uplink: ReportedUplink = {};
   /** Without this monitor. */
   members: readonly MemberRow[] = [];

@@ -13,7 +13,7 @@ const FAILOVER_MS = 60_000;
 
 /** The roster of emea-0 at the time 0, with the groups amer and apac and the site tokyo. */
 function rosterOf() {
-  const present = { config: NO_CONFIG, pace: USUAL_PACE, nowMs: 0, wallMs: 0 };
+  const present = { config: NO_CONFIG, pace: USUAL_PACE, nowMs: 0, wallMs: 0, delayMs: 0 };
   const roster = new Roster(present);
   const plan = (members = [emea1], groups = [amer, apac, tokyo]): void => {
     present.config = {

@@ -30,6 +30,7 @@ interface Present {
   readonly pace: Pace;
   readonly nowMs: number;
   readonly wallMs: number;
+  readonly delayMs: number;
 }
 
 const keyOf = ({ group, name, sharesPaths }: MonitorId): string => JSON.stringify([group, name, sharesPaths]);
@@ -146,7 +147,8 @@ export class Roster {
 
   /** Notes how long a group has taken to respond to any request. */
   noteDistance(group: GroupName, durationMs: number): void {
-    this.#otherRow(group)?.distance.add(this.#present.nowMs, durationMs);
+    const { nowMs, delayMs } = this.#present;
+    this.#otherRow(group)?.distance.add(nowMs, durationMs, delayMs);
   }
 
   /** Records a response. Returns the time at which the network worked, or null if it is not from another group. */
@@ -156,6 +158,8 @@ export class Roster {
     row.answeredMs = Math.max(sentMs, row.answeredMs);
     row.awaitedMs = null;
     row.uplink = uplink ?? row.uplink;
+    // A monitor that does not say may run on the same busy host.
+    row.delays.add(this.#present.nowMs, row.uplink.delayMs ?? this.#present.delayMs);
     this.noteDistance(group, arrivedMs - sentMs);
     return provenMs(row.roundTrips, sentMs, arrivedMs);
   }
@@ -284,10 +288,10 @@ export class Roster {
     return this.group(group).roundTrips.value ?? 0;
   }
 
-  /** Returns the least round trip to a group, or null if it has never responded. */
+  /** Returns the least round trip to a group without the delays of both sides, or null if it has never responded. */
   distanceTo(group: GroupName): number | null {
-    const { answeredMs, distance } = this.group(group);
-    return answeredMs === NEVER ? null : distance.value;
+    const { answeredMs, distance, delays } = this.group(group);
+    return answeredMs === NEVER ? null : Math.max(0, distance.ms - delays.value);
   }
 
   #needsRelay(group: GroupName, nowMs: number): boolean {

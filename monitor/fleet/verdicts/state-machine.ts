@@ -45,10 +45,11 @@ export class StateMachine {
   }
 
   /** Takes one input at a time. Carry its effects out in their order. */
-  step(input: Input, { nowMs, wallMs, stretch }: Moment): readonly Effect[] {
+  step(input: Input, { nowMs, wallMs, stretch, delayMs }: Moment): readonly Effect[] {
     const { known } = this;
     known.nowMs = nowMs;
     known.wallMs = wallMs;
+    known.delayMs = delayMs;
     known.pace = new Pace(input.kind === 'config' ? input.config : known.config, stretch);
     known.effects = [];
     known.network.catchUp.review(known);
@@ -62,6 +63,8 @@ export class StateMachine {
     switch (input.kind) {
       case 'config':
         return this.#configure(input);
+      case 'remembered':
+        return this.known.memory.start(input.cachegroups);
       case 'local':
         this.#isStarting = input.isStarting;
         return this.#reviews.update(input.states);
@@ -107,6 +110,9 @@ export class StateMachine {
       case 'starting':
         this.#updateSelf();
         return roster.noteStarting(input.group, nowMs);
+      case 'reached':
+        if (input.isHidden) network.cacheRespondedElsewhere(input.timeMs);
+        return network.cachesReached(input.timeMs);
       case 'heard':
         for (const monitor of input.monitors.map((id) => roster.register(id)))
           roster.hear(monitor, { ...monitor, heardMs: input.timeMs });

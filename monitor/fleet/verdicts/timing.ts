@@ -120,5 +120,8 @@ export const missedMemberMs = (missedGroupMs: number): number => 1.6 * missedGro
 /** A deputy needs twelve polls to measure a cache's load as well as its owner did. */
 export const measuringMs = ({ intervalMs }: VerdictRules): number => 12 * intervalMs;
 
+/** A cache keeps its state for this long while this host has no route to it. */
+export const noRouteMs = ({ intervalMs }: VerdictRules): number => 10 * intervalMs;
+
 /** A response to a poll that began this shortly before a cache fell silent still shows that the network works. */
 export const networkToleranceMs = (timeoutMs: number): number => timeoutMs / 8;

@@ -1,19 +1,20 @@
-/** Knows what lies beyond this monitor's uplink. See "The own network" in docs/internals/distributed-mode.md. */
+/** Knows what lies beyond this monitor's uplink. See "What is beyond the uplink" in docs/internals/own-network.md. */
 
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
-import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
+import { Distance } from './distance.ts';
 import { FAMILIES } from './families.ts';
 import type { PollEnd } from './messages.ts';
 import { hasAnswerSince, pathKey } from './paths.ts';
 import type { Records } from './records.ts';
 import type { ReportedUplink } from './roster-rows.ts';
 import { FAR_GROUP_MS, FAR_MS, HOP_MS, NEVER } from './timing.ts';
+import { HERE } from './verdicts-config.ts';
 
 interface CachegroupDistance {
-  readonly handshakes: LastingMinimum;
-  readonly answers: LastingMinimum;
+  readonly handshakes: Distance;
+  readonly answers: Distance;
   /** The number of separate moments with a handshake, and the last one. */
   rounds: number;
   roundMs: number;
@@ -31,6 +32,11 @@ export class Uplink {
   readonly #cachegroups = new Map<CachegroupName, CachegroupDistance>();
   /** A cachegroup is beyond the uplink from this round trip on. */
   #farMs = FAR_MS;
+  /** The least time that any cachegroup takes, and whether times show that any is far. */
+  #nearestMs = Number.POSITIVE_INFINITY;
+  #measuresFar = false;
+  /** The cachegroups that were near before this monitor's start. */
+  readonly #wereNear = new Set<CachegroupName>();
 
   constructor(known: Records) {
     this.#known = known;
@@ -56,15 +62,21 @@ export class Uplink {
     const stated = [...config.groups.keys()].filter((one) => roster.group(one).uplink.name === config.uplink);
     const distances = stated.map((one) => roster.distanceTo(one) ?? 0);
     this.#farMs = FAR_MS + Math.max(0, ...distances.filter((ms) => ms >= FAR_GROUP_MS));
+    this.#nearestMs = Math.min(...this.#cachegroups.values().map(mostMsOf));
+    this.#measuresFar = this.#cachegroups.keys().some((one) => this.distanceOf(one) === 'far');
   }
 
   /** What this monitor reports. */
   get own(): ReportedUplink {
-    const { roster, config } = this.#known;
+    const { roster, config, delayMs } = this.#known;
     const sharedWith = [...config.groups.keys()].filter(
       (one) => roster.distanceTo(one) !== null && !this.isBeyond(one),
     );
-    return { name: config.uplink ?? undefined, sharedWith: sharedWith.length > 0 ? sharedWith : undefined };
+    return {
+      name: config.uplink ?? undefined,
+      sharedWith: sharedWith.length > 0 ? sharedWith : undefined,
+      delayMs: Math.round(delayMs),
+    };
   }
 
   /** Returns true if a group or site has another uplink. One that has never responded may have. */
@@ -74,9 +86,15 @@ export class Uplink {
     const { name } = roster.group(group).uplink;
     if (group === own) return false;
     if (uplink !== null && name !== undefined) return name !== uplink;
-    return sites.others.size > 0
-      ? sites.others.has(group)
-      : (roster.distanceTo(group) ?? FAR_GROUP_MS) >= FAR_GROUP_MS;
+    if (sites.others.size > 0) return sites.others.has(group);
+    return !config.groups.get(group)?.isHere && (roster.distanceTo(group) ?? FAR_GROUP_MS) >= FAR_GROUP_MS;
+  }
+
+  /** Returns the groups that a cachegroup is presumably near, so that one fault silences both. */
+  homesOf(cachegroup: CachegroupName): readonly GroupName[] {
+    const { roster, config } = this.#known;
+    const near = this.expected.filter((one) => roster.group(one).uplink.near?.includes(cachegroup));
+    return [...(config.homes.get(cachegroup) ?? []), ...near];
   }
 
   /** Returns how many independent faults it takes to silence these groups: one per other uplink, and per group here. */
@@ -95,13 +113,32 @@ export class Uplink {
   /** Measures the distance of a cachegroup with a usable answer. */
   answered(cachegroup: CachegroupName, { handshakeMs, durationMs, endMs }: PollEnd): void {
     const distance = this.#cachegroups.getOrInsertComputed(cachegroup, newDistance);
-    distance.answers.add(endMs, durationMs);
+    const { delayMs } = this.#known;
+    distance.answers.add(endMs, durationMs, delayMs);
     distance.failed = null;
     if (handshakeMs === undefined) return;
-    distance.handshakes.add(endMs, handshakeMs);
+    distance.handshakes.add(endMs, handshakeMs, delayMs);
     if (endMs - distance.roundMs < HOP_MS) return;
     distance.rounds++;
     distance.roundMs = endMs;
+  }
+
+  /** Takes a result of `roundTripTo` from before this monitor's start. New answers overrule it. */
+  recall(cachegroup: CachegroupName, roundTripMs: number): void {
+    if (roundTripMs < FAR_MS) this.#wereNear.add(cachegroup);
+    else {
+      const distance = this.#cachegroups.getOrInsertComputed(cachegroup, newDistance);
+      distance.handshakes.add(this.#known.nowMs, roundTripMs, 0);
+      distance.rounds = ROUNDS;
+    }
+  }
+
+  /** Returns 0 for a near cachegroup, and null if the distance is unclear. It is rounded, so that it rarely changes. */
+  roundTripTo(cachegroup: CachegroupName): number | null {
+    const distance = this.#cachegroups.get(cachegroup);
+    if (distance === undefined || this.distanceOf(cachegroup) !== 'far')
+      return this.#isMeasuredNear(cachegroup) ? 0 : null;
+    return Number(roundTripOf(distance).toPrecision(2));
   }
 
   /**
@@ -113,43 +150,66 @@ export class Uplink {
     if (distance === undefined || handshakeMs === undefined) return false;
     if (distance.rounds < ROUNDS || roundTripOf(distance) < FAR_MS) return response === 'refused';
     distance.failed ??= { fastest: new RecentMinimum(), sinceMs: endMs };
-    const fastestMs = distance.failed.fastest.addAt(endMs, handshakeMs);
+    const fastestMs = distance.failed.fastest.addAt(endMs, handshakeMs) - this.#known.delayMs;
     // A busy moment of this process makes a single refusal look late.
     return endMs - distance.failed.sinceMs >= HOP_MS && 2 * fastestMs >= roundTripOf(distance);
   }
 
-  /** Returns what the round trips to a cachegroup show, or null if it has never answered. */
-  distanceOf(cachegroup: CachegroupName): 'near' | 'unsure' | 'far' | null {
+  /**
+   * Returns what the round trips to a cachegroup show, or null if it has never answered. `unsure` needs more handshakes.
+   * `unclear` takes longer than the nearest one, but this monitor's own delay may explain that.
+   */
+  distanceOf(cachegroup: CachegroupName): 'near' | 'unsure' | 'unclear' | 'far' | null {
     const distance = this.#cachegroups.get(cachegroup);
     if (distance === undefined) return null;
-    if (roundTripOf(distance) < this.#farMs) return 'near';
-    return distance.rounds < ROUNDS ? 'unsure' : 'far';
+    const isShort = roundTripOf(distance) < this.#farMs;
+    if (isShort && mostMsOf(distance) - this.#nearestMs < this.#farMs) return 'near';
+    return distance.rounds < ROUNDS ? 'unsure' : isShort ? 'unclear' : 'far';
   }
 
-  /** Returns true if a cachegroup is beyond the uplink, or null if it has never answered. */
+  /** Returns true if a cachegroup is beyond the uplink, false if nothing shows that, or null if it has never answered. */
   isFar(cachegroup: CachegroupName): boolean | null {
+    const { roster, config } = this.#known;
+    const city = config.cities.get(cachegroup);
     const distance = this.#cachegroups.get(cachegroup);
+    if (city === HERE) return false;
+    // A monitor may not be where its cachegroup is. Times show that, if they tell near from far at all.
+    if (city !== undefined && this.#farMs === FAR_MS)
+      return !(this.#measuresFar && this.#isMeasuredNear(cachegroup));
     if (distance === undefined) return null;
     if (this.distanceOf(cachegroup) === 'far') return true;
     // A proxy may answer the handshakes. A cachegroup is then with its owner, unless it answers sooner than that could.
-    return this.#known.ownersOf(cachegroup).some((owner) => {
-      const distanceMs = this.#known.roster.distanceTo(owner);
-      if (distanceMs === null) return this.#known.config.sites.others.has(owner);
+    return this.homesOf(cachegroup).some((owner) => {
+      const distanceMs = roster.distanceTo(owner);
+      if (distanceMs === null) return config.sites.others.has(owner);
       return (
-        this.isBeyond(owner) && (distanceMs < FAR_GROUP_MS || distance.answers.value + FAR_MS >= distanceMs)
+        this.isBeyond(owner) && (distanceMs < FAR_GROUP_MS || distance.answers.ms + FAR_MS >= distanceMs)
       );
     });
+  }
+
+  /** Returns true if times show that a cachegroup is near, and nothing says otherwise. It may be neither near nor far. */
+  isNear(cachegroup: CachegroupName): boolean {
+    return this.#isMeasuredNear(cachegroup) && this.isFar(cachegroup) !== true;
+  }
+
+  #isMeasuredNear(cachegroup: CachegroupName): boolean {
+    const distance = this.distanceOf(cachegroup);
+    return distance === null ? this.#wereNear.has(cachegroup) : distance === 'near';
   }
 }
 
 const newDistance = (): CachegroupDistance => ({
-  handshakes: new LastingMinimum(),
-  answers: new LastingMinimum(),
+  handshakes: new Distance(),
+  answers: new Distance(),
   rounds: 0,
   roundMs: NEVER,
   failed: null,
 });
 
-/** The time of an answer includes the cache's own work, so it is only an upper bound. */
+/** The time of an answer includes the cache's own work, and lacks this monitor's stalls already. */
 const roundTripOf = ({ handshakes, answers }: CachegroupDistance): number =>
-  Math.min(handshakes.value, answers.value);
+  Math.min(handshakes.ms, answers.mostMs);
+
+const mostMsOf = ({ handshakes, answers }: CachegroupDistance): number =>
+  Math.min(handshakes.mostMs, answers.mostMs);

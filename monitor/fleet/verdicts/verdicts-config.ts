@@ -17,11 +17,16 @@ export interface ProbeTarget extends Pick<ObservedCache, 'name' | 'cachegroup' |
 interface OtherGroup {
   readonly members: readonly MonitorName[];
   readonly cachegroups: readonly CachegroupName[];
+  /** True if it is known to run in this monitor's cluster, cachegroup or city. */
+  readonly isHere?: boolean;
 }
+
+/** Stands for this monitor's own city in `cities`. */
+export const HERE = '';
 
 export interface ResultRules {
   readonly pollingProtocol: PollingProtocol;
-  /** The IP family in which this host has no address, if any. Its polls fail, which is no lost path. */
+  /** The IP family in which this host cannot send, if any. Its polls fail, which is no lost path. */
   readonly missingFamily: Family | null;
   readonly hasStatPolls: boolean;
 }
@@ -35,6 +40,12 @@ export interface VerdictsConfig extends VerdictRules, ResultRules {
   readonly groups: ReadonlyMap<GroupName, OtherGroup>;
   /** The groups that each cachegroup is assigned to. */
   readonly owners: ReadonlyMap<CachegroupName, readonly GroupName[]>;
+  /** The groups that each cachegroup is presumably near. With an assignment, these are its owners. */
+  readonly homes: VerdictsConfig['owners'];
+  /** The city of each cachegroup, if the snapshot shows whether it is this monitor's. */
+  readonly cities: ReadonlyMap<CachegroupName, string>;
+  /** True in legacy mode, where a refusal of the cache's host needs no further proof, as in the Go monitor. */
+  readonly trustsRefusals: boolean;
   /** The time that a starting member gets to poll its caches for the first time. */
   readonly startTimeoutMs: number;
   /** The value of the key `uplink`. */
@@ -57,6 +68,9 @@ export const NO_CONFIG: VerdictsConfig = {
   members: [],
   groups: new Map(),
   owners: new Map(),
+  homes: new Map(),
+  cities: new Map(),
+  trustsRefusals: false,
   uplink: null,
   sites: NO_SITES,
   hasCachesInService: false,

@@ -1,7 +1,7 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
 import type { Usage } from '../../api/web-ui-routes.ts';
-import type { DistributedMode } from '../../fleet/distributed-mode.ts';
+import type { NetworkState } from '../../fleet/mode.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedCache, CombinedStates } from '../../peers/combined-states.ts';
 import { Recount } from '../../peers/recount.ts';
@@ -21,9 +21,7 @@ export interface RecorderSource {
   readonly states: Pick<CacheStates, 'changeRevision' | 'polledLocally'>;
   readonly combined: CombinedStates;
   readonly statistics: Statistics;
-  readonly groups:
-    | (Pick<DistributedMode, 'isUnknown'> & { readonly blindness: { readonly reason: string | null } })
-    | null;
+  readonly network: Pick<NetworkState, 'refusal' | 'isUnknown'>;
   readonly monitorName: () => string;
   readonly gateClosedReason: () => string | null;
   /** Returns why routers get no answer, or null if they get one. */
@@ -70,8 +68,8 @@ export class HistoryRecorder {
 
   /** Records what is due. Call it every `TICK_MS`. */
   record(nowMs: number, monotonicNowMs: number): void {
-    const { cdnHistory, combined, groups, gateClosedReason, refusalReason } = this.#source;
-    const [closed, { watched }] = [gateClosedReason() ?? groups?.blindness.reason ?? null, cdnHistory];
+    const { cdnHistory, combined, network, gateClosedReason, refusalReason } = this.#source;
+    const [closed, { watched }] = [gateClosedReason() ?? network.refusal, cdnHistory];
     const hasJumped = watched.hasJumped(nowMs);
     if (hasJumped)
       this.#log.warning(
@@ -122,7 +120,7 @@ export class HistoryRecorder {
 
   /** The caches that this monitor polls may have new peaks sooner than the others. */
   #recordUptime(nowMs: number, monotonicNowMs: number): void {
-    const { cdnHistory, states, combined, groups, valuesOf } = this.#source;
+    const { cdnHistory, states, combined, network, valuesOf } = this.#source;
     const isOwnDue = this.#recounts.own.isDue(monotonicNowMs);
     const isAllDue = this.#recounts.uptime.isDue(monotonicNowMs);
     if (!isOwnDue && !isAllDue) return;
@@ -131,7 +129,7 @@ export class HistoryRecorder {
       : states.polledLocally.flatMap(({ monitored }) => combined.get(monitored.name) ?? []);
     const unconfirmed = new Map<string, number>();
     const knownValues = (cache: CombinedCache): CacheValues | null => {
-      if (!groups?.isUnknown(cache.monitored.name)) return valuesOf(cache);
+      if (!network.isUnknown(cache.monitored.name)) return valuesOf(cache);
       const { cachegroup, status } = cache.monitored.server;
       if (status === 'REPORTED') unconfirmed.set(cachegroup, (unconfirmed.get(cachegroup) ?? 0) + 1);
       // It may be confirmed again without a new verdict.

@@ -74,7 +74,6 @@ const threeGroups: MonitorState['groups'] = {
   refusals: 3,
   isRefused: true,
   leaving: 7,
-  isCutOff: true,
   relievedGroups: new Set([groupName('amer')]),
   groups: [
     { ...groupOf('amer', false), ageMs: null, unreachableCachegroups: [paris] },
@@ -91,7 +90,7 @@ function wholeMonitor(): MonitorState {
     { name: 'tm-2', isAvailable: true, lastMs: NOW_MS, lastSuccessMs: null, answer: NO_ANSWER, error: null },
   ];
   const deliveryServices = { sorted: [deliveryServiceId('ds-1')], isAvailable: () => false };
-  const problems = { recentChanges: () => 6, isFamilyDown: () => true };
+  const problems = { recentChanges: () => 6, isFamilyDown: () => true, isCutOff: true };
   return { ...readState(), peers, groups: threeGroups, deliveryServices, ...problems };
 }
 

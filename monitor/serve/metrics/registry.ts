@@ -138,7 +138,7 @@ export function monitorState(
     caches: views.sorted,
     isAvailable: ({ monitored }) => combined.get(monitored.name)?.isAvailable ?? false,
     isUnconfirmed: ({ monitored: { name, status } }) =>
-      !answersRouters || (status === 'REPORTED' && served.groups?.isUnknown(name) === true),
+      !answersRouters || (status === 'REPORTED' && served.network.isUnknown(name)),
     isFamilyDown: ({ monitored }, family) =>
       isFamilyDown(combined.get(monitored.name), family, monitor.cachePollingProtocol),
     lostFamily: () => lostFamily(views.sorted, combined, monitor.cachePollingProtocol),
@@ -147,6 +147,7 @@ export function monitorState(
     recentChanges: ({ monitored }) => combined.get(monitored.name)?.recentChanges(nowMs) ?? 0,
     peers: peering.states.sorted,
     groups: groupState(served, nowMs),
+    isCutOff: served.network.isImpaired,
     quorum: peering.quorumProblem() === null,
     quorumMinimum: Math.max(0, monitor.peerOptimisticQuorumMin),
     deliveryServices: combined.deliveryServices,
@@ -169,7 +170,7 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
   if (groups === null) return null;
   const { view } = groupsView(nowMs);
   if (view.mode === 'legacy') return null;
-  const { refusals, leaving, relievedGroups, isCutOff, blindness } = groups;
+  const { refusals, leaving, relievedGroups } = groups;
   return {
     group: view.group ?? '',
     handovers: view.handovers.length,
@@ -179,7 +180,6 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
     refusals,
     isRefused: view.refused !== null,
     leaving,
-    isCutOff: isCutOff || (blindness.reason ?? blindness.uplinkProblem) !== null,
     ...(view.site && { site: view.site }),
   };
 }

@@ -54,7 +54,6 @@ async function metricsOf(site: SiteStatus | undefined): Promise<string> {
     refusals: 0,
     isRefused: false,
     leaving: 0,
-    isCutOff: false,
     relievedGroups: new Set(),
     groups: [group('tokyo'), ...(site ? [{ ...group('tokyo (site)'), site: true as const }] : [])],
     ...(site && { site }),

@@ -35,8 +35,6 @@ export interface GroupState {
   readonly isRefused: boolean;
   /** Caches that have a new owner, but are still polled here. */
   readonly leaving: number;
-  /** True while too little of the CDN responds, whether or not routers get 503. */
-  readonly isCutOff: boolean;
   /** Absent without the key `site`. */
   readonly site?: SiteStatus;
 }
@@ -50,6 +48,8 @@ export interface MonitorState extends CountedCaches {
   /** Empty until it is known. */
   readonly cdn: string;
   readonly answersRouters: boolean;
+  /** As `isImpaired` in `NetworkState`. */
+  readonly isCutOff: boolean;
   readonly gateOpen: boolean;
   readonly ready: boolean;
   readonly errors: number;
@@ -136,7 +136,7 @@ export function metricValues(monitor: MonitorState, counts = countCaches(monitor
     tm_caches_leaving: groups === null ? [] : one(groups.leaving),
     tm_handovers: groups === null ? [] : one(groups.handovers),
     tm_cachegroups_unassigned: groups === null ? [] : one(unassigned(groups, counts.sumsOf.keys())),
-    tm_cut_off: groups === null ? [] : flag(groups.isCutOff),
+    tm_cut_off: flag(monitor.isCutOff),
     tm_group_cachegroups: (groups?.groups ?? []).flatMap((group) =>
       one(group.cachegroups.length, { group: group.name }),
     ),

@@ -68,7 +68,7 @@ export function createRoutes(served: Served): readonly Route[] {
     return Math.max(settleMs(), SETTLE_MS_PER_OTHER_CACHE * others);
   };
   const crStatesBody = (view: CrStatesView, hasFindings = false): CachedResponse => {
-    const writer = new CrStatesWriter(view, hasFindings);
+    const writer = new CrStatesWriter(view, hasFindings, () => served.snapshot()?.cdn);
     return stateBody(() => writer.write(), undefined, view === crStates.all ? routersSettleMs : settleMs);
   };
   // Traffic Router cannot use the CrConfig of a CDN file, so no client lags behind its names.
@@ -78,6 +78,7 @@ export function createRoutes(served: Served): readonly Route[] {
     served.groups,
     () => (served.snapshot()?.monitoring.isFromFile ? [] : served.moved.newNames),
     served.moved.movingFrom,
+    served.legacy,
   );
   const bodiesOf = (hasFindings: boolean) => ({
     all: crStatesBody(crStates.all, hasFindings),
@@ -111,7 +112,7 @@ export function createRoutes(served: Served): readonly Route[] {
       build: () => {
         const nowMs = Date.now();
         const { view, groupOf } = served.groupsView(nowMs);
-        const isUnknown = (cache: CacheName): boolean => served.groups?.isUnknown(cache) ?? false;
+        const isUnknown = (cache: CacheName): boolean => served.network.isUnknown(cache);
         return monitorGroups(
           withContacts(view, served),
           caches(),
@@ -146,10 +147,13 @@ export function createRoutes(served: Served): readonly Route[] {
       isUrgent: true,
       answer: ({ query, headers = {} }) => {
         const { all, raw, local } = FINDINGS_HEADER in headers ? withFindings : plain;
+        if (FINDINGS_HEADER in headers) served.legacy?.askedBy(String(headers[FINDINGS_HEADER]));
         // This monitor's own verdicts need no quorum.
         if (query.has('raw')) return json(raw.current());
-        const problem = query.has('local') ? peering.quorumProblem() : (refusalOf(served)?.reason ?? null);
         const body = query.has('local') && served.groups !== null ? local : all;
+        const problem = query.has('local')
+          ? (peering.quorumProblem() ?? (body === all ? served.network.refusal : null))
+          : (refusalOf(served)?.reason ?? null);
         return problem === null ? json(body.current()) : unavailable(problem);
       },
     },

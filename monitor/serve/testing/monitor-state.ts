@@ -28,6 +28,7 @@ export function monitorOf(
     nodeVersion: 'v26.0.0',
     cdn: 'test-cdn',
     answersRouters: true,
+    isCutOff: false,
     gateOpen: true,
     ready: true,
     errors: 0,

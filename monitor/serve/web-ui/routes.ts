@@ -139,10 +139,10 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         trafficOps: served.trafficOps(),
         refusal: refusalOf(served),
         quorumProblem:
-          refusalOf({ peering: served.peering, groups: served.groups, gateClosedReason: () => null })
+          refusalOf({ peering: served.peering, network: served.network, gateClosedReason: () => null })
             ?.reason ?? null,
         othersFailing: () => othersFailing(served),
-        uplinkProblem: served.groups?.blindness.uplinkProblem,
+        uplinkProblem: served.network.uplinkProblem,
         healthIntervalMs: served.healthIntervalMs(),
         routers: served.routers.summary(monotonicNow()),
         nowMs: Date.now(),

@@ -12,10 +12,10 @@ const sinceTime = (timeMs: number | null | undefined): Since | null =>
 
 /** Returns the members of `CacheTableSource` about trouble. They hold for one table. */
 export function troublesOf(served: Served, isAvailable: (state: CacheView) => boolean) {
-  const { groups, cdnHistory, outliers } = served;
+  const { network, cdnHistory, outliers } = served;
   const isRefusing = refusalOf(served) !== null;
   const refusedSince = isRefusing ? refusalSince(served) : null;
-  const isLastState = ({ monitored }: CacheView): boolean => groups?.isUnknown(monitored.name) ?? false;
+  const isLastState = ({ monitored }: CacheView): boolean => network.isUnknown(monitored.name);
   return {
     isUnconfirmed: (state: CacheView): boolean => isLastState(state) || (isRefusing && isAvailable(state)),
     troubleSinceOf: (state: CacheView, isUnconfirmed: boolean): Since | null => {

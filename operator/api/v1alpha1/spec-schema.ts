@@ -88,7 +88,7 @@ const assignment = {
 const polling = {
   pollingProtocol: oneOf(['both', 'ipv4only', 'ipv6only', 'ipv4forboth', 'ipv6forboth'], {
     description:
-      'IP family for polls; both alternates. With ipv4only, routers return no IPv6 addresses. ipv4forboth applies the IPv4 result to IPv6, for clusters without IPv6. Likewise for ipv6.',
+      'IP family for polls. With ipv4only, routers return no IPv6 addresses. ipv4forboth applies the IPv4 result to IPv6. both alternates, or acts like ipv4forboth in a pod without IPv6. Likewise for ipv6.',
     default: 'both',
   }),
   cachePollingCertificateSecretRef: Type.Optional(
