@@ -117,7 +117,7 @@ export class Monitoring implements MonitorParts {
     this.#memory = lifetime.own(new MemoryFile(this, () => settings().tmConfigBackupFile, logs.for('poll')));
     this.polling = lifetime.own(this.#newPolling());
     this.extraPolls = lifetime.own(
-      new ExtraPolls({ ...context, gzip: this.polling.gzip, stalls, states, mode }),
+      new ExtraPolls({ ...context, gzip: this.polling.gzip, stalls, delay: this.delay, states, mode }),
     );
     this.statDemand = lifetime.own(
       new StatDemand({ settings, log: logs.for('config'), onLackOfMemory: () => this.applyAgain() }),
@@ -282,9 +282,9 @@ export class Monitoring implements MonitorParts {
   }
 
   #newPolling(): PollProcessor {
-    const [context, { states, statistics, gate }] = [this.#context, this];
+    const [context, { states, statistics, gate, delay }] = [this.#context, this];
     return new PollProcessor({
-      ...{ ...context, seed: context.self, states, statistics, gate, decider: this.mode.decider },
+      ...{ ...context, seed: context.self, states, statistics, gate, delay, decider: this.mode.decider },
       onError: (message) => context.onError('poll', message),
       onWarning: (message) => context.logs.for('config').warning(message),
     });

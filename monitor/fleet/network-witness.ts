@@ -183,7 +183,6 @@ export class NetworkWitness implements Witness {
     const { polling, extraPolls } = this.#parts;
     if (needsProof)
       extraPolls.send({ ...probe, isProbe: true }, (poll) => this.run({ kind: 'probed', probe, poll }));
-    else if ((this.known.uplink.distanceOf(probe.cachegroup) ?? 'near') !== 'near')
-      polling.reconnect(probe.cache);
+    else if (this.known.uplink.needsHandshake(probe.cachegroup) !== null) polling.reconnect(probe.cache);
   }
 }

@@ -36,6 +36,7 @@ import { ThresholdWarnings } from './threshold-warnings.ts';
 export interface PollProcessorOptions {
   readonly userAgent: string;
   readonly secureContext?: ConnectionOptions['secureContext'];
+  readonly delay?: ConnectionOptions['delay'];
   /** A different value on each monitor, so that they do not all poll at the same moments. */
   readonly seed: string;
   readonly states: CacheStates;
@@ -144,11 +145,12 @@ export class PollProcessor {
   }
 
   #newPoller(poller: PollerName): CachePoller {
-    const { userAgent, secureContext, seed, decider, states } = this.#options;
+    const { userAgent, secureContext, delay, seed, decider, states } = this.#options;
     const queue = new AnswerQueue((result) => parseResult(result, poller, this.#shapes[poller]));
     return new CachePoller({
       userAgent,
       secureContext,
+      delay,
       gzip: this.gzip,
       // The health poll and the stat poll of a cache run at different moments.
       seed: `${seed} ${poller}`,

@@ -9,7 +9,10 @@ import { connectProbe, type ProbeConnection, type ProbeOptions } from '../poll/p
 import { AnswerQueue } from './answer-queue.ts';
 import { parseResult } from './parse-poll.ts';
 
-export type SinglePollsOptions = Pick<ProbeOptions, 'userAgent' | 'secureContext' | 'gzip' | 'stalls'>;
+export type SinglePollsOptions = Pick<
+  ProbeOptions,
+  'userAgent' | 'secureContext' | 'gzip' | 'stalls' | 'delay'
+>;
 
 export type PollSettings = Pick<
   MonitorSettings,
@@ -30,8 +33,8 @@ export class SinglePolls {
   readonly #shapes = new ShapeMemory(0);
   readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
 
-  constructor({ userAgent, secureContext, gzip, stalls }: SinglePollsOptions) {
-    this.#options = { userAgent, secureContext, gzip, stalls };
+  constructor({ userAgent, secureContext, gzip, stalls, delay }: SinglePollsOptions) {
+    this.#options = { userAgent, secureContext, gzip, stalls, delay };
   }
 
   /** Returns a connection to one address of a cache. The caller must close it. */

@@ -23,6 +23,7 @@ import { Exchange, type ExchangeConnection, type Expectations } from './exchange
 import { ResponseError } from './fetch-failure.ts';
 import type { FetchOutcome } from './fetch-outcome.ts';
 import { cacheSockets, type OpenFiles } from './open-files.ts';
+import type { OwnDelay } from './own-delay.ts';
 import { type RequestTarget, redirectedTo } from './redirect.ts';
 import { GZIP_HEADER, type RequestOptions, requestText } from './request-text.ts';
 import { ResponseParser } from './response-parser.ts';
@@ -48,6 +49,8 @@ export interface ConnectionOptions extends RequestOptions {
   readonly timers?: Timers;
   /** If given, the time of stalls does not count towards the timeout. */
   readonly stalls?: EventLoopStalls | undefined;
+  /** It gets a reading for each new connection. */
+  readonly delay?: Pick<OwnDelay, 'read'> | undefined;
   /** Limits the memory of all bodies together. Defaults to `cacheBodies`. */
   readonly budget?: BodyBudget;
   /** Limits the sockets. Defaults to `cacheSockets`. */
@@ -165,6 +168,7 @@ export class CacheConnection implements ExchangeConnection {
       this.#write(this.#socket);
       return;
     }
+    this.#options.delay?.read();
     try {
       this.#socket = this.#files.open(() => this.#connect());
     } catch (error) {

@@ -80,6 +80,7 @@ export interface PollerOptions {
   /** Returns the path to a far cache. */
   readonly pathTo?: (cache: CacheName) => PathTime | undefined;
   readonly secureContext?: ConnectionOptions['secureContext'];
+  readonly delay?: ConnectionOptions['delay'];
   readonly gzip?: GzipGuard;
   /** Drives ticks, timeouts and durations. Defaults to the system timers. */
   readonly timers?: Timers;
@@ -295,6 +296,7 @@ export class CachePoller {
       onRetry: onRetry && (() => onRetry(target.cache, family)),
       secureContext: this.#options.secureContext,
       gzip: this.#options.gzip,
+      delay: this.#options.delay,
       timers: this.#timers,
       stalls: this.#stalls,
     });

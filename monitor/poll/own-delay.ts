@@ -3,36 +3,43 @@ import { monotonicNow } from '../../common/time.ts';
 
 const INTERVAL_MS = 250;
 
-/** The median of this many readings leaves single stalls out. */
-const READINGS = 9;
+/** The longest of this many readings counts. */
+const READINGS = 4;
 
 /**
  * Measures how late this process notices an event. A busy host makes every round trip seem that much longer. A reading
- * is what a request needs too: the process wakes up, and its event loop turns twice.
+ * is what a request needs too: the process ends its current work, wakes up, and its event loop turns twice.
  */
 export class OwnDelay {
-  /** The usual delay of the last seconds. */
-  ms = 0;
   readonly #readings: number[] = [];
-  #timer: NodeJS.Timeout | null = null;
+  /** The time at which the running reading would have ended without a delay, or null if none is running. */
+  #dueMs: number | null = null;
+  #interval: NodeJS.Timeout | undefined;
+
+  /** The delay of the last moments. */
+  get ms(): number {
+    return Math.max(0, ...this.#readings, this.#dueMs === null ? 0 : monotonicNow() - this.#dueMs);
+  }
 
   start(): void {
-    this.#readAfter(1);
+    this.#interval = setInterval(this.read, INTERVAL_MS).unref();
+    this.read();
   }
 
   stop(): void {
-    clearTimeout(this.#timer ?? undefined);
-    this.#timer = null;
+    clearInterval(this.#interval);
   }
 
-  #readAfter(waitMs: number): void {
-    const dueMs = monotonicNow() + waitMs;
-    this.#timer = setTimeout(async () => {
+  /** Starts a reading. Call it with each new connection, because the work that follows delays its handshake. */
+  readonly read = (): void => {
+    if (this.#dueMs !== null) return;
+    const dueMs = monotonicNow() + 1;
+    this.#dueMs = dueMs;
+    setTimeout(async () => {
       await nextTurn();
       await nextTurn();
-      if (this.#readings.push(Math.max(0, monotonicNow() - dueMs)) > READINGS) this.#readings.shift();
-      this.ms = this.#readings.toSorted((a, b) => a - b)[this.#readings.length >> 1] ?? 0;
-      if (this.#timer !== null) this.#readAfter(INTERVAL_MS);
-    }, waitMs).unref();
-  }
+      this.#dueMs = null;
+      if (this.#readings.push(monotonicNow() - dueMs) > READINGS) this.#readings.shift();
+    }, 1).unref();
+  };
 }

@@ -184,6 +184,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     ],
     healthIntervalMs: () => 2000.5,
     errors: () => 0,
+    network: { refusal: null, uplinkProblem: null, isImpaired: false, isUnknown: () => false },
     gateClosedReason: () => null,
     garbageCollection: () => ({ lastMs: T + 0.5, totalMs: 0.5 }),
   };

@@ -92,9 +92,9 @@ export class Probes {
       const { answeredMs = NEVER, failingMs = null } = self.paths.get(key) ?? {};
       const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
       // Polls keep their connections, so only probes measure handshakes.
-      const distance = failingMs === null ? uplink.distanceOf(cachegroup) : null;
-      const measures = distance !== null && distance !== 'near';
-      const isQuick = failingMs === null ? needsProof || distance === 'unsure' : failures <= QUICK_PROBES;
+      const handshake = failingMs === null ? uplink.needsHandshake(cachegroup) : null;
+      const measures = handshake !== null;
+      const isQuick = failingMs === null ? needsProof || handshake === 'soon' : failures <= QUICK_PROBES;
       const dueMs = isQuick
         ? startedMs + pace.longer(config.intervalMs)
         : Math.max(startedMs, measures ? NEVER : answeredMs) +

@@ -291,7 +291,7 @@ export class Roster {
   /** Returns the least round trip to a group without the delays of both sides, or null if it has never responded. */
   distanceTo(group: GroupName): number | null {
     const { answeredMs, distance, delays } = this.group(group);
-    return answeredMs === NEVER ? null : Math.max(0, distance.ms - delays.value);
+    return answeredMs === NEVER ? null : Math.max(0, distance.leastMs - delays.value);
   }
 
   #needsRelay(group: GroupName, nowMs: number): boolean {

@@ -48,7 +48,7 @@ const [owner, edge] = [groupName('owner'), cachegroupName('edge')];
 function uplinkOf(ownerMs: number | null, changes: Partial<VerdictsConfig> = {}, name?: string) {
   const known = new Records(monitorName('self-0'));
   const groups = new Map([[owner, { members: [], cachegroups: [edge] }]]);
-  known.config = { ...NO_CONFIG, groups, owners: new Map([[edge, [owner]]]), ...changes };
+  known.config = { ...NO_CONFIG, groups, homes: new Map([[edge, [owner]]]), ...changes };
   known.roster.configure('self-0');
   if (ownerMs !== null) known.roster.noteResponse(owner, 0, ownerMs, { name });
   const uplink = new Uplink(known);

@@ -1,6 +1,7 @@
 /** Knows what lies beyond this monitor's uplink. See "What is beyond the uplink" in docs/internals/own-network.md. */
 
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
+import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { Distance } from './distance.ts';
@@ -14,7 +15,8 @@ import { HERE } from './verdicts-config.ts';
 
 interface CachegroupDistance {
   readonly handshakes: Distance;
-  readonly answers: Distance;
+  /** The time of an answer includes the cache's own work, and lacks this monitor's stalls. */
+  readonly answers: LastingMinimum;
   /** The number of separate moments with a handshake, and the last one. */
   rounds: number;
   roundMs: number;
@@ -24,6 +26,9 @@ interface CachegroupDistance {
 
 /** A busy moment of this process, such as its start, makes a near cachegroup seem far. So it takes this many. */
 const ROUNDS = 3;
+
+/** While delays hide a distance, it is measured quickly up to this many times. */
+const MAX_ROUNDS = 12;
 
 export class Uplink {
   /** The other groups and sites, without those that have never been heard while their caches answer. */
@@ -35,6 +40,7 @@ export class Uplink {
   /** The least time that any cachegroup takes, and whether times show that any is far. */
   #nearestMs = Number.POSITIVE_INFINITY;
   #measuresFar = false;
+  readonly #leastDelay = new LastingMinimum();
   /** The cachegroups that were near before this monitor's start. */
   readonly #wereNear = new Set<CachegroupName>();
 
@@ -50,7 +56,8 @@ export class Uplink {
 
   /** A group that has never been heard is not running yet, unless its caches fail too: this one may then be cut off. */
   review(): void {
-    const { self, roster, config } = this.#known;
+    const { self, roster, config, delayMs, nowMs } = this.#known;
+    this.#leastDelay.add(nowMs, delayMs);
     const reaches = (one: CachegroupName): boolean =>
       FAMILIES.some((family) => hasAnswerSince(self, pathKey(family, one), NEVER));
     this.expected = [...config.groups].flatMap(([group, { cachegroups }]) =>
@@ -114,7 +121,7 @@ export class Uplink {
   answered(cachegroup: CachegroupName, { handshakeMs, durationMs, endMs }: PollEnd): void {
     const distance = this.#cachegroups.getOrInsertComputed(cachegroup, newDistance);
     const { delayMs } = this.#known;
-    distance.answers.add(endMs, durationMs, delayMs);
+    distance.answers.add(endMs, durationMs);
     distance.failed = null;
     if (handshakeMs === undefined) return;
     distance.handshakes.add(endMs, handshakeMs, delayMs);
@@ -155,16 +162,20 @@ export class Uplink {
     return endMs - distance.failed.sinceMs >= HOP_MS && 2 * fastestMs >= roundTripOf(distance);
   }
 
-  /**
-   * Returns what the round trips to a cachegroup show, or null if it has never answered. `unsure` needs more handshakes.
-   * `unclear` takes longer than the nearest one, but this monitor's own delay may explain that.
-   */
-  distanceOf(cachegroup: CachegroupName): 'near' | 'unsure' | 'unclear' | 'far' | null {
+  /** Returns what the round trips to a cachegroup show, or null if it has never answered. */
+  distanceOf(cachegroup: CachegroupName): 'near' | 'unsure' | 'far' | null {
     const distance = this.#cachegroups.get(cachegroup);
     if (distance === undefined) return null;
-    const isShort = roundTripOf(distance) < this.#farMs;
+    const isShort = Math.min(distance.handshakes.ms, distance.answers.value) < this.#farMs;
     if (isShort && mostMsOf(distance) - this.#nearestMs < this.#farMs) return 'near';
-    return distance.rounds < ROUNDS ? 'unsure' : isShort ? 'unclear' : 'far';
+    return distance.rounds >= ROUNDS && roundTripOf(distance) >= this.#farMs ? 'far' : 'unsure';
+  }
+
+  /** Returns how soon a cachegroup needs another handshake, or null if it has never answered, or is proven to be near. */
+  needsHandshake(cachegroup: CachegroupName): 'soon' | 'later' | null {
+    const distance = this.#cachegroups.get(cachegroup);
+    if (distance === undefined || mostMsOf(distance) < this.#farMs) return null;
+    return this.distanceOf(cachegroup) === 'far' || distance.rounds >= MAX_ROUNDS ? 'later' : 'soon';
   }
 
   /** Returns true if a cachegroup is beyond the uplink, false if nothing shows that, or null if it has never answered. */
@@ -178,12 +189,14 @@ export class Uplink {
       return !(this.#measuresFar && this.#isMeasuredNear(cachegroup));
     if (distance === undefined) return null;
     if (this.distanceOf(cachegroup) === 'far') return true;
+    const ownMs = Math.min(this.#leastDelay.value, this.#known.delayMs);
     // A proxy may answer the handshakes. A cachegroup is then with its owner, unless it answers sooner than that could.
     return this.homesOf(cachegroup).some((owner) => {
       const distanceMs = roster.distanceTo(owner);
       if (distanceMs === null) return config.sites.others.has(owner);
       return (
-        this.isBeyond(owner) && (distanceMs < FAR_GROUP_MS || distance.answers.ms + FAR_MS >= distanceMs)
+        this.isBeyond(owner) &&
+        (distanceMs < FAR_GROUP_MS || distance.answers.value - ownMs + FAR_MS >= distanceMs)
       );
     });
   }
@@ -201,15 +214,14 @@ export class Uplink {
 
 const newDistance = (): CachegroupDistance => ({
   handshakes: new Distance(),
-  answers: new Distance(),
+  answers: new LastingMinimum(),
   rounds: 0,
   roundMs: NEVER,
   failed: null,
 });
 
-/** The time of an answer includes the cache's own work, and lacks this monitor's stalls already. */
 const roundTripOf = ({ handshakes, answers }: CachegroupDistance): number =>
-  Math.min(handshakes.ms, answers.mostMs);
+  Math.min(handshakes.leastMs, answers.value);
 
 const mostMsOf = ({ handshakes, answers }: CachegroupDistance): number =>
-  Math.min(handshakes.mostMs, answers.mostMs);
+  Math.min(handshakes.mostMs, answers.value);

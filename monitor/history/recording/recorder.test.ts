@@ -12,7 +12,12 @@ for (const jumpMs of [-2 * HOUR_MS, 30 * 24 * HOUR_MS]) {
     const { history, combined, states, apply } = monitor();
     apply([]);
     const served = {
-      ...{ cdnHistory: history, combined, states: states.tracked, groups: null },
+      ...{
+        cdnHistory: history,
+        combined,
+        states: states.tracked,
+        network: { refusal: null, isUnknown: () => false },
+      },
       ...{ refusalReason: () => null, gateClosedReason: () => null },
       fullCachegroups: () => new Map(),
       usage: () => ({}),
@@ -37,7 +42,12 @@ it('with rare polls, the history has all its points and all the uptime, from a f
   recordGood(states, EDGE, START_MS);
   let counts = 0;
   const served = {
-    ...{ cdnHistory: history, combined, states: states.tracked, groups: null },
+    ...{
+      cdnHistory: history,
+      combined,
+      states: states.tracked,
+      network: { refusal: null, isUnknown: () => false },
+    },
     ...{ refusalReason: () => null, gateClosedReason: () => null, fullCachegroups: () => new Map() },
     ...{ healthIntervalMs: () => 300_000, valuesIntervalMs: () => 0 },
     usage: () => ({ kbps: ++counts }),
