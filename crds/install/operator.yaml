@@ -9,7 +9,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: 8e0d458e44d47069
+    trafficcontrol.cdn/spec-hash: 98facb4c8d6a3897
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -320,8 +320,9 @@ spec:
                     - ipv4forboth
                     - ipv6forboth
                   description: >-
-                    IP family for polls; both alternates. With ipv4only, routers return no IPv6 addresses.
-                    ipv4forboth applies the IPv4 result to IPv6, for clusters without IPv6. Likewise for ipv6.
+                    IP family for polls. With ipv4only, routers return no IPv6 addresses. ipv4forboth applies
+                    the IPv4 result to IPv6. both alternates, or acts like ipv4forboth in a pod without IPv6.
+                    Likewise for ipv6.
                   default: both
                 cachePollingCertificateSecretRef:
                   type: object

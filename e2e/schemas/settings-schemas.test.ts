@@ -104,7 +104,9 @@ for (const [file, table, byOperator] of files) {
 
     test("has the monitor's defaults", () => {
       const defaults = Object.fromEntries(
-        Object.keys(table).map((name) => [name, schema.properties[name].default]),
+        Object.entries(table).flatMap(([name, { initialText }]) =>
+          initialText === 'unset' ? [] : [[name, schema.properties[name].default]],
+        ),
       );
       assert.ok(validate(defaults));
       assert.deepEqual(read(defaults), read({}));

@@ -13,7 +13,7 @@ const keyTable = (table: KeyTable): string =>
     ...Object.entries(table).map(([name, { initialText, meaning, inGo, isNew }]) =>
       row([
         `\`${name}\`${isNew ? '†' : ''}`,
-        initialText === 'empty' ? 'empty' : `\`${initialText}\``,
+        ['empty', 'unset'].includes(initialText) ? initialText : `\`${initialText}\``,
         inGo === undefined ? meaning : `${meaning} In Go: ${inGo}`,
       ]),
     ),

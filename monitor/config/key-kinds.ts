@@ -127,7 +127,7 @@ export const protocol = (doc: KeyDoc): Key<PollingProtocol | null> => ({
   ...doc,
   type: 'string',
   initial: null,
-  initialText: 'both',
+  initialText: 'unset',
   names: PROTOCOLS,
   rule: '"both", "ipv4only", "ipv6only", "ipv4forboth" or "ipv6forboth", in any case',
   read: (value) => PROTOCOLS.find((name) => typeof value === 'string' && value.toLowerCase() === name),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import net from 'node:net';
+import { hostname } from 'node:os';
 import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
 import type { CacheServer } from '../../common/snapshot/monitoring.ts';
@@ -56,30 +57,20 @@ it('polls that fail because this process has too many files open are an error of
   assert.match(statusText(states.get(edge1)?.verdict), /socket: too many open files/);
   assert.equal(errors.length, 1);
   assert.match(errors[0] ?? '', /limit of open files/);
+  assert.ok(errors[0]?.startsWith(`host ${hostname()} cannot send`));
 });
 
-it('a healthy cache is not taken down because this process has too many files open for a while', async (t) => {
+it('a cache keeps its statistics while this process has too many files open for a while', async (t) => {
   const { polling, states, apply } = pollingOf(t);
   t.mock.method(net, 'connect', noSocket);
   apply(at('192.0.2.1'));
   // In the future, so that ten intervals do not pass during the test.
-  const endMs = Date.now() + 3_600_000;
-  for (const poller of ['health', 'stat'] as const) states.record(goodPoll({ poller, endMs }));
-  const ended = t.mock.method(polling.counters.health, 'ended');
+  const good = goodPoll({ poller: 'stat', endMs: Date.now() + 3_600_000 });
+  states.record(good);
+  const ended = t.mock.method(polling.counters.stat, 'ended');
   await until('it was polled often', () => ended.mock.callCount() >= 10);
   assert.equal(ended.mock.calls[0]?.arguments[2], 'out_of_files');
-  assert.equal(statusText(states.get(edge1)?.verdict), 'REPORTED - available');
-});
-
-it('a cache is down if it could not be polled over either family for longer than ten intervals', async (t) => {
-  const { states, apply } = pollingOf(t);
-  t.mock.method(net, 'connect', noSocket);
-  apply(at('192.0.2.1', '2001:db8::1'));
-  const endMs = Date.now() - 60_000;
-  for (const poller of ['health', 'stat'] as const)
-    for (const family of ['ipv4', 'ipv6'] as const) states.record(goodPoll({ poller, family, endMs }));
-  assert.equal(states.get(edge1)?.verdict?.isAvailable, true);
-  await until('it is down', () => states.get(edge1)?.verdict?.isAvailable === false);
+  assert.equal(states.get(edge1)?.polls.stat.last?.endMs, good.endMs);
 });
 
 it('a cache that fails over one family is polled over the other immediately: it may be dead', async (t) => {

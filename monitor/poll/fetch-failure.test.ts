@@ -47,8 +47,14 @@ describe('the published status of a failed poll', () => {
     [
       coded('EADDRNOTAVAIL', '', at4),
       'before-headers',
-      'unreachable',
+      'no_socket',
       'dial tcp 192.0.2.1:80: connect: cannot assign requested address',
+    ],
+    [
+      coded('ENETUNREACH', 'connect ENETUNREACH 192.0.2.1:80 - Local (0.0.0.0:0)', at4),
+      'before-headers',
+      'no_route',
+      'dial tcp 192.0.2.1:80: connect: network is unreachable',
     ],
     [
       coded('EMFILE', '', at4),

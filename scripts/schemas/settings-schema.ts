@@ -61,7 +61,9 @@ function keySchema(key: Key<unknown>, pattern: string | undefined): Schema {
     ...(key.type !== type && { title: key.type }),
     description: descriptionOf(key),
     type: isNullAllowed ? [type, 'null'] : type,
-    default: type !== 'string' ? initial : initialText === 'empty' ? '' : initialText,
+    ...(initialText !== 'unset' && {
+      default: type !== 'string' ? initial : initialText === 'empty' ? '' : initialText,
+    }),
     ...(range && { minimum: range.min, maximum: range.max }),
     // Editors offer the first list, and the pattern allows other spellings.
     ...(names && { anyOf: [{ enum: names }, { pattern: `^(${names.map(inAnyCase).join('|')})$` }] }),

@@ -241,7 +241,8 @@ export class OwnNetwork {
     const isFar = (one: LiveCachegroup): boolean => uplink.isFar(one.name) === true || mayBeFar(one);
     const beyond = uplink.expected.filter((group) => uplink.isBeyond(group));
     const here = this.#liveCachegroups().filter((one) => !isOwnedBy(beyond, one));
-    const near = here.filter((one) => !isFar(one));
+    // What may be either counts as both.
+    const near = here.filter(({ name }) => uplink.isFar(name) !== true);
     const far = new Set(here.filter(isFar).map(({ name }) => config.cities.get(name) || name));
     const places = uplink.count(beyond) + far.size;
     if (this.suggestsCutOff(beyond, places)) return [];
