@@ -145,7 +145,10 @@ export class NetworkWitness implements Witness {
         ({ name, state }) => state.monitored.status === 'REPORTED' && answer.caches.get(name)?.isAvailable,
       ),
     );
-    const isHidden = uplink.isBeyond(group) && reached.some(([name]) => uplink.distanceOf(name) === null);
+    // A fault that has silenced this monitor's caches must not have silenced these too.
+    const isHidden = reached.some(
+      ([name]) => uplink.distanceOf(name) === null && (uplink.isBeyond(group) || answer.uplink?.near.includes(name)),
+    );
     if (reached.length > 0) this.run({ kind: 'reached', timeMs: sentMs, isHidden });
   }
 

@@ -380,7 +380,7 @@ class TrackedAddress {
   }
 
   #isEndedAnswer(one: Observation): boolean {
-    return isAnswer(one) && one.atMs <= (this.#endedMs ?? NEVER);
+    return isAnswer(one) && one.atMs - (one.isUndated ? MAX_DELAY_MS : 0) <= (this.#endedMs ?? NEVER);
   }
 
   /** A monitor that returns from a pause still reports the answers from before the cache went down. */

@@ -94,9 +94,11 @@ export class OwnFailures {
       untilMs,
       silentMs: from(silentMs),
     });
+    // Requests that are far apart may have met two outages.
+    const isOneFault = isUrgent(failures) && attemptMs - sinceMs <= 2 * timeoutMs;
     failures.isConfirmed =
       failures.hadNetwork &&
-      (isUrgent(failures) ||
+      (isOneFault ||
         network.worked(cachegroup, { fromMs: halfwayMs, untilMs: nowMs, silentMs: halfwayMs }));
     return failures.isConfirmed;
   }
@@ -134,7 +136,11 @@ export class OwnFailures {
       answeredMs > (known?.sinceMs ?? NEVER) &&
       nowMs - answeredMs > refutingMs(config, cache.addresses.length, cache.timeoutMs) &&
       !observations.some(isAnswer);
-    if (known !== undefined && startMs - known.latestMs < maxGapMs && !isOutdated) return known;
+    // Early polls over the other IP family may have taken the turns of this one.
+    const bridges = (one: Failures | undefined): boolean =>
+      one !== undefined && one.sinceMs - (known?.latestMs ?? NEVER) < maxGapMs && startMs - one.latestMs < maxGapMs;
+    if (known !== undefined && !isOutdated && cache.addresses.some((one) => bridges(this.#failures.get(one))))
+      return known;
     const failures: Failures = {
       sinceMs: nowMs,
       refusedMs: isRefused ? nowMs : NEVER,

@@ -68,12 +68,16 @@ export class OwnPolls {
     const { isUsable, finding } = poll;
     const address = caches.find(poll.cache, poll.family);
     if (address === undefined) return;
+    const { own, observations } = address;
     const response = this.recordResponse(address, poll, isUsable) ? 'some' : poll.response;
     if (poll.showsReach) caches.reached.add(address);
     const { durationMs, endMs } = poll;
     if (finding !== null)
       this.record(address, { ...finding, response, durationMs, endMs, isScheduled: true });
     else if (isUsable && poll.poller === 'health') this.#forgetFailures(address);
+    // After a takeover, `health.fall` must not delay the proof for a failed second opinion.
+    else if (poll.poller === 'health' && own?.result === 'failed' && observations.includes(own))
+      this.record(address, { ...own, response, durationMs, endMs });
     this.release(poll.cache);
   }
 

@@ -58,6 +58,8 @@ export class Roster {
   /** A group, or a single monitor, is silent unless it has been heard since this time. */
   #since = { groupMs: NEVER, monitorMs: NEVER };
   #silent: ReadonlySet<Observer> = new Set();
+  /** Forgotten monitors fall silent too, which ends their last polls. */
+  #gone: readonly Observer[] = [];
 
   constructor(present: Present) {
     this.#present = present;
@@ -86,6 +88,7 @@ export class Roster {
       ({ group, heardMs }) => !groups.has(group) || nowMs - heardMs > FORGET_MS,
     );
     for (const one of gone) this.#observers.delete(keyOf(one));
+    this.#gone = [...this.#gone.filter((one) => !this.#silent.has(one)), ...gone];
     return gone;
   }
 
@@ -178,7 +181,7 @@ export class Roster {
     const [groupMs, monitorMs] = [nowMs - this.#limitMs, nowMs - missedMemberMs(this.#limitMs)];
     if (groupMs >= this.#awakeMs) this.#since = { groupMs, monitorMs };
     const before = this.#silent;
-    const silent = this.observers.filter((one) => this.isSilent(one));
+    const silent = [...this.observers, ...this.#gone].filter((one) => this.isSilent(one));
     this.#silent = new Set(silent);
     return silent.filter((one) => !before.has(one));
   }
