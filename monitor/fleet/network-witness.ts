@@ -12,6 +12,7 @@ import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { Witness } from '../peers/peer-rule.ts';
 import type { MonitorContext, MonitorParts } from './context.ts';
 import type { VerdictsPlan } from './plans/verdicts-plan.ts';
+import type { Address } from './verdicts/address.ts';
 import type { Effect, Finding, Input, SentProbe } from './verdicts/messages.ts';
 import type { CachesPlan } from './verdicts/observed-caches.ts';
 import { StateMachine } from './verdicts/state-machine.ts';
@@ -39,6 +40,8 @@ export class NetworkWitness implements Witness {
   readonly #machine: StateMachine;
   readonly #context: Pick<MonitorContext, 'logs'>;
   readonly #parts: Parts;
+  /** The addresses whose last poll has ended a doubt. It may be slow because it has waited for the network. */
+  readonly #returned = new WeakSet<Address>();
 
   constructor(context: Pick<MonitorContext, 'self' | 'logs'>, parts: Parts) {
     this.self = context.self;
@@ -76,6 +79,11 @@ export class NetworkWitness implements Witness {
     response: Response,
   ): void {
     const isUsable = outcome.kind === 'sample';
+    const address = poller === 'health' ? this.known.caches.find(cache, family) : undefined;
+    if (address !== undefined)
+      this.#returned[
+        isUsable && address.own?.result === 'failed' && !address.own.isConfirmed ? 'add' : 'delete'
+      ](address);
     const finding =
       poller === 'health' && !this.#isLacking(cache, family) ? (isUsable ? ANSWER : FAILURE) : null;
     const poll = {
@@ -100,6 +108,7 @@ export class NetworkWitness implements Witness {
 
   failureCounts(cache: CacheName, family: Family): boolean | null {
     const address = this.known.caches.find(cache, family);
+    if (address !== undefined && this.#returned.has(address)) return false;
     if (address?.own?.result !== 'failed' || this.#isLacking(cache, family)) return null;
     // Routers must not keep the state of an old address.
     return address.own.isConfirmed || address.hasEnded;
@@ -147,7 +156,8 @@ export class NetworkWitness implements Witness {
     );
     // A fault that has silenced this monitor's caches must not have silenced these too.
     const isHidden = reached.some(
-      ([name]) => uplink.distanceOf(name) === null && (uplink.isBeyond(group) || answer.uplink?.near.includes(name)),
+      ([name]) =>
+        uplink.distanceOf(name) === null && (uplink.isBeyond(group) || answer.uplink?.near.includes(name)),
     );
     if (reached.length > 0) this.run({ kind: 'reached', timeMs: sentMs, isHidden });
   }

@@ -95,6 +95,11 @@ export class SnapshotSync implements StateReader {
     return this.#parts.moved.snapshotId;
   }
 
+  /** The former and coming names of caches, each with the current one. */
+  get otherNames(): ReadonlyMap<CacheName, CacheName> {
+    return new Map([...this.trial.comingNames, ...this.#parts.moved.newNames]);
+  }
+
   /** Returns this monitor's snapshot with the newer caches or the drains of other monitors. */
   follow(snapshot: Snapshot): Snapshot {
     const { isFromFile, caches } = snapshot.monitoring;

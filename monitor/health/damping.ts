@@ -64,9 +64,13 @@ export class Damping {
    *
    * @param isStarting true while the verdict is not served yet. An overload then counts immediately, because
    *   the first poll has no rate and always passes.
-   * @param hasMoved true if the verdict is that of another address or port. A failure then counts immediately.
+   * @param isFailureEnough true if the verdict is that of another address or port, or other monitors have the cache down
    */
-  countPoll({ cache, family, cause, before }: Finding, isStarting: boolean, hasMoved = false): boolean {
+  countPoll(
+    { cache, family, cause, before }: Finding,
+    isStarting: boolean,
+    isFailureEnough = false,
+  ): boolean {
     const polls = this.#pollsOver(family);
     const [from, to] = [levelOver(before, family, cache), levelOf(cause)];
     // The cache asks for this itself, so neither its start nor its end waits.
@@ -75,7 +79,7 @@ export class Damping {
     const isFirstAnswer = isAnswer && (isStarting || (!polls.hasDecided && to > from));
     const [wasUndecided, level] = [polls.undecided !== null, polls.level(from)];
     const isEnough = polls.counts(level, to, cache.protection);
-    const decides = isEnough || isRequest || isFirstAnswer || (hasMoved && to === FAILED);
+    const decides = isEnough || isRequest || isFirstAnswer || (isFailureEnough && to === FAILED);
     polls.undecided = decides ? null : { family, polls: cache.protection[to < level ? 'fall' : 'rise'] };
     // A cache that has just lost one family need not fail `fall` more polls over the other.
     if (wasUndecided && decides && to < level)

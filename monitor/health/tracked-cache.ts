@@ -169,7 +169,7 @@ export class TrackedCache implements CacheState {
       this.#damped.countPoll(
         { ...finding, before: this.#baseline(family) },
         needsMorePolls(this) && this.#shared === null,
-        this.unproven.includes(family),
+        this.unproven.includes(family) || (this.own === null && this.#shared?.isAvailable === false),
       );
     const isEnough = needsMorePolls(this) && this.#hasEnoughPolls(family, isBad);
     if (isEnough && !isUpWithoutRate(this, family, cause, protocol)) this.#endWait(family);

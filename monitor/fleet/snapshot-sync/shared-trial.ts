@@ -38,6 +38,7 @@ interface Run extends Pick<MonitorResult, 'changesCaches'> {
   readonly id: string;
   readonly changes: PollChanges;
   readonly signal: AbortSignal;
+  readonly comingNames: SharedTrial['comingNames'];
 }
 
 /** Makes the trial of a snapshot one decision: each monitor tries its own caches, and any failure counts for all. */
@@ -61,6 +62,11 @@ export class SharedTrial {
     return this.#run?.signal.aborted === false ? this.#run.id : undefined;
   }
 
+  /** The names that its caches would get, each with the present one. A restarted monitor may serve that CrConfig already. */
+  get comingNames(): readonly (readonly [CacheName, CacheName])[] {
+    return this.id === undefined ? [] : (this.#run?.comingNames ?? []);
+  }
+
   /** This monitor's own failure, or else any other's. */
   get failure(): TrialFailure | null {
     const failed = [...this.#results.values()].filter(({ failure }) => failure !== null);
@@ -81,8 +87,10 @@ export class SharedTrial {
     const tried = new Set(own);
     const untried = (): CacheName[] => this.#uncovered(changes).filter((cache) => !tried.has(cache));
     await this.#waitForOthers(run, untried);
+    // A takeover of the caches that have failed must not clear their failure.
+    const failed = this.#results.get(this.#standIn)?.failure ? this.#tried.get(this.#standIn) : undefined;
     if (this.failure === null || this.#results.get(this.#standIn)?.failure)
-      await this.#try(run, this.#standIn, untried());
+      await this.#try(run, this.#standIn, [...untried(), ...own.filter((cache) => failed?.has(cache))]);
     const newer = this.#newerTrial(run);
     if (newer !== undefined) onOvertaken(newer);
     if (!this.#isCurrent(run)) return 'pending';
@@ -140,7 +148,14 @@ export class SharedTrial {
         changedSettings(failure.cache, before, fresh).length > 0
       )
         this.#results.delete(monitor);
-    this.#run = { id: snapshotId(fresh), changes, signal, changesCaches: changesCaches(inForce, fresh) };
+    const comingNames = [...changes.caches].filter(([name]) => !inForce.monitoring.caches.has(name));
+    this.#run = {
+      id: snapshotId(fresh),
+      changes,
+      signal,
+      comingNames,
+      changesCaches: changesCaches(inForce, fresh),
+    };
     return this.#run;
   }
 

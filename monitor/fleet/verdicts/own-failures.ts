@@ -18,6 +18,8 @@ import {
 export interface Failures {
   /** The time at which the first one was overdue, or failed. */
   readonly sinceMs: number;
+  /** The same, but also for a poll that a busy monitor has not retried. */
+  readonly overdueMs: number;
   /** The same if the first one failed without a wait, or else `NEVER`. Earlier responses may be from before an outage. */
   readonly refusedMs: number;
   readonly polls: Streak;
@@ -74,14 +76,14 @@ export class OwnFailures {
     if (address.cache.state.monitored.isFar && !this.#hasFailedTwice(address, failures)) return false;
     const { cachegroup, timeoutMs, addresses } = address.cache;
     const { network, config, self } = this.#known;
-    // A later failure over the other IP family serves as the second request.
+    // A later failure over the other IP family serves as the second request, unless that family had failed before.
     const both = addresses.map((one) => this.#failures.get(one)).filter((one) => one !== undefined);
     const attemptMs = Math.max(
-      ...both.map((one) => (one.sinceMs >= failures.sinceMs ? one.attemptMs : NEVER)),
+      ...both.map((one) => (one.sinceMs >= failures.sinceMs - config.intervalMs ? one.attemptMs : NEVER)),
     );
     // If that family has just failed, the cache has been silent since then.
     const recent = [failures, ...both.filter((one) => isUrgent(one))];
-    const sinceMs = Math.min(...recent.map((one) => one.sinceMs));
+    const sinceMs = Math.min(...recent.map((one) => one.overdueMs));
     const refusedMs = Math.min(...recent.map((one) => one.refusedMs));
     const silentMs = Math.min(sinceMs, self.paths.get(address.path)?.failingMs ?? sinceMs);
     const from = (ms: number): number =>
@@ -98,8 +100,7 @@ export class OwnFailures {
     const isOneFault = isUrgent(failures) && attemptMs - sinceMs <= 2 * timeoutMs;
     failures.isConfirmed =
       failures.hadNetwork &&
-      (isOneFault ||
-        network.worked(cachegroup, { fromMs: halfwayMs, untilMs: nowMs, silentMs: halfwayMs }));
+      (isOneFault || network.worked(cachegroup, { fromMs: halfwayMs, untilMs: nowMs, silentMs: halfwayMs }));
     return failures.isConfirmed;
   }
 
@@ -138,11 +139,14 @@ export class OwnFailures {
       !observations.some(isAnswer);
     // Early polls over the other IP family may have taken the turns of this one.
     const bridges = (one: Failures | undefined): boolean =>
-      one !== undefined && one.sinceMs - (known?.latestMs ?? NEVER) < maxGapMs && startMs - one.latestMs < maxGapMs;
+      one !== undefined &&
+      one.sinceMs - (known?.latestMs ?? NEVER) < maxGapMs &&
+      startMs - one.latestMs < maxGapMs;
     if (known !== undefined && !isOutdated && cache.addresses.some((one) => bridges(this.#failures.get(one))))
       return known;
     const failures: Failures = {
       sinceMs: nowMs,
+      overdueMs: Math.min(nowMs, Math.max(startMs + cache.timeoutMs / 2, nowMs - cache.timeoutMs / 2)),
       refusedMs: isRefused ? nowMs : NEVER,
       retriedMs: NEVER,
       attemptMs: NEVER,

@@ -1,4 +1,4 @@
-import type { GroupName, MonitorName } from '../../../common/ids.ts';
+import { type GroupName, type MonitorName, monitorName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import type { RecentMinimum } from '../../../common/recent-minimum.ts';
 import type { Pace } from './pace.ts';
@@ -38,11 +38,15 @@ const keyOf = ({ group, name, sharesPaths }: MonitorId): string => JSON.stringif
 /** These stand for a group and a member that are not in the plan. */
 const [NO_GROUP, NO_MEMBER] = [new GroupRow(), new MemberRow(NEVER)];
 
-const hasFailed = ({ failures }: MemberRow): boolean => failures > 0;
+const hasFailed = ({ failures }: Pick<MemberRow, 'failures'>): boolean => failures > 0;
 
 /** Returns when the network worked. A request that has waited for it proves nothing about the time when it was sent. */
-export const provenMs = (fastest: RecentMinimum, sentMs: number, arrivedMs: number): number =>
-  Math.max(sentMs, arrivedMs - fastest.addAt(arrivedMs, arrivedMs - sentMs) - JITTER_MS);
+export const provenMs = (
+  fastest: RecentMinimum,
+  sentMs: number,
+  arrivedMs: number,
+  delayMs: number,
+): number => Math.max(sentMs, arrivedMs - fastest.addAt(arrivedMs, arrivedMs - sentMs) - JITTER_MS - delayMs);
 
 /** Knows which monitors and groups are there. See "The roster" in docs/internals/architecture.md. */
 export class Roster {
@@ -164,7 +168,7 @@ export class Roster {
     // A monitor that does not say may run on the same busy host.
     row.delays.add(this.#present.nowMs, row.uplink.delayMs ?? this.#present.delayMs);
     this.noteDistance(group, arrivedMs - sentMs);
-    return provenMs(row.roundTrips, sentMs, arrivedMs);
+    return provenMs(row.roundTrips, sentMs, arrivedMs, this.#present.delayMs);
   }
 
   /** Returns the monitors that have fallen silent since the last call. */
@@ -214,9 +218,11 @@ export class Roster {
   }
 
   /** Returns true if a monitor's reports have stopped. Its polls no longer count, and it is no deputy or stand-in. */
-  isSilent({ heardMs, group }: Observer): boolean {
+  isSilent({ heardMs, group, name }: Observer): boolean {
     // A group that is not in the plan yet always seems silent, so its monitors' own news counts too.
-    return heardMs < this.#since.monitorMs || (heardMs < this.#since.groupMs && this.isGroupSilent(group));
+    if (heardMs >= this.#since.groupMs) return false;
+    const isFailingMember = group === this.#present.config.group && hasFailed(this.member(monitorName(name)));
+    return heardMs < this.#since.monitorMs || isFailingMember || this.isGroupSilent(group);
   }
 
   isGroupSilent(group: GroupName): boolean {
