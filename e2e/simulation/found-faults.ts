@@ -116,4 +116,34 @@ export const foundFaults: readonly FoundFault[] = [
   ['snapshots', [1076], 'keeps failing through the death of the group that has failed it'],
   // A restarted member serves the slow polls of another before its own first poll.
   ['outages', [8800050], 'a restarted member polls at once what is slow for the other'],
+  // The uplink works for two seconds between two failed polls.
+  ['crashes', [1140106], 'a timeout from one outage does not confirm a refusal'],
+  // A monitor restarts just before its uplink fails.
+  ['crashes', [1140125], 'a restart without the uplink takes nothing down'],
+  // No review follows when the monitor of a retired group falls silent.
+  ['sequences', [7700039], 'the last answer of a retired group ends'],
+  // A legacy monitor's old answer arrives after a move, and becomes the last state.
+  ['mixed', [1140058], 'an undated answer from before a move'],
+  // After a takeover, a failed second opinion waits for `health.fall` more polls.
+  ['sequences', [1140002], 'health.fall does not start again'],
+  // A Go monitor waits for an owner that polls its dead caches three times.
+  ['outages', [1120059], 'health.fall does not delay the start of an owner'],
+  // Stalls shorten the duration of a timeout.
+  ['outages', [740058], 'a timeout on a starved host is not taken for a refusal'],
+  // A paused member is silent four seconds later than a group.
+  ['outages', [1140061], 'the dead cache of a paused member'],
+  // Groups are compared with legacy monitors that have lost their own network.
+  ['outages', [7700009, 7700032], 'lose their shared uplink'],
+  // A cut-off group takes over, and its own healthy caches outweigh the failed ones.
+  ['snapshots', [1130035], 'a takeover does not clear the failed trial'],
+  // The others hear of a restarted monitor's snapshot only with its second request.
+  ['snapshots', [1140088], 'the others have the new names well before'],
+  // With `pessimistic`, the first poll after an outage is too slow.
+  ['snapshots', [1120035], 'a poll that has waited for the uplink takes no cache down'],
+  // A peer's verdict returns as the own one of a monitor behind a firewall.
+  ['legacy', [2], "a peer's verdict never comes back"],
+  // A monitor that no cache answers ignores the near caches of its neighbour.
+  ['legacy', [72], 'the only caches that a monitor may reach'],
+  // The second IP family waits for its own turn.
+  ['busy', [21], 'the only other city goes down over both IP families'],
 ];

@@ -95,11 +95,6 @@ export class SnapshotSync implements StateReader {
     return this.#parts.moved.snapshotId;
   }
 
-  /** The former and coming names of caches, each with the current one. */
-  get otherNames(): ReadonlyMap<CacheName, CacheName> {
-    return new Map([...this.trial.comingNames, ...this.#parts.moved.newNames]);
-  }
-
   /** Returns this monitor's snapshot with the newer caches or the drains of other monitors. */
   follow(snapshot: Snapshot): Snapshot {
     const { isFromFile, caches } = snapshot.monitoring;
@@ -185,6 +180,8 @@ export class SnapshotSync implements StateReader {
   state({ id, trial, news, since, table }: StateRequest): SnapshotState | null {
     if (this.id === '') return null;
     if (news !== undefined && news !== this.#ownNews && this.#remember(news)) this.#hurry();
+    // The first request of a starting monitor has no news.
+    if (id !== undefined && dateOfId(id) > dateOfId(this.id) && this.#remember(id)) this.#hurry();
     return {
       version: 1,
       cdn: this.#cdn,

@@ -37,7 +37,7 @@ export interface CrStatesViews {
 
 /**
  * @param group null in legacy mode, where a monitor reports on all caches
- * @param newNames returns the former and coming names that routers may know, each with the current one
+ * @param newNames returns the former names that routers may still know, each with the current one
  */
 export function crStatesViews(
   views: Pick<CacheViews, 'sorted'>,

@@ -101,8 +101,8 @@ export interface Served {
   /** The versions, snapshots and refusals of other monitors. */
   readonly facts: MonitorFacts;
   readonly settings: () => Settings;
-  readonly snapshots: Pick<SnapshotSync, 'state' | 'differingFiles' | 'otherNames'>;
-  readonly moved: Pick<MovedCaches, 'movingFrom'>;
+  readonly snapshots: Pick<SnapshotSync, 'state' | 'differingFiles'>;
+  readonly moved: Pick<MovedCaches, 'newNames' | 'movingFrom'>;
   readonly disk: Pick<DiskWatch, 'problem' | 'historyWritten'>;
   readonly names: () => NameStatus;
   readonly snapshot: () => Snapshot | null;

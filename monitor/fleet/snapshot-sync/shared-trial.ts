@@ -38,7 +38,6 @@ interface Run extends Pick<MonitorResult, 'changesCaches'> {
   readonly id: string;
   readonly changes: PollChanges;
   readonly signal: AbortSignal;
-  readonly comingNames: SharedTrial['comingNames'];
 }
 
 /** Makes the trial of a snapshot one decision: each monitor tries its own caches, and any failure counts for all. */
@@ -60,11 +59,6 @@ export class SharedTrial {
   /** The snapshot that is being tried or held back, if any. */
   get id(): string | undefined {
     return this.#run?.signal.aborted === false ? this.#run.id : undefined;
-  }
-
-  /** The names that its caches would get, each with the present one. A restarted monitor may serve that CrConfig already. */
-  get comingNames(): readonly (readonly [CacheName, CacheName])[] {
-    return this.id === undefined ? [] : (this.#run?.comingNames ?? []);
   }
 
   /** This monitor's own failure, or else any other's. */
@@ -148,14 +142,7 @@ export class SharedTrial {
         changedSettings(failure.cache, before, fresh).length > 0
       )
         this.#results.delete(monitor);
-    const comingNames = [...changes.caches].filter(([name]) => !inForce.monitoring.caches.has(name));
-    this.#run = {
-      id: snapshotId(fresh),
-      changes,
-      signal,
-      comingNames,
-      changesCaches: changesCaches(inForce, fresh),
-    };
+    this.#run = { id: snapshotId(fresh), changes, signal, changesCaches: changesCaches(inForce, fresh) };
     return this.#run;
   }
 

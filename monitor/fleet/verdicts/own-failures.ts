@@ -75,7 +75,7 @@ export class OwnFailures {
     if (this.isExcused(address, failures)) return false;
     if (address.cache.state.monitored.isFar && !this.#hasFailedTwice(address, failures)) return false;
     const { cachegroup, timeoutMs, addresses } = address.cache;
-    const { network, config, self } = this.#known;
+    const { network, config, pace, self } = this.#known;
     // A later failure over the other IP family serves as the second request, unless that family had failed before.
     const both = addresses.map((one) => this.#failures.get(one)).filter((one) => one !== undefined);
     const attemptMs = Math.max(
@@ -97,7 +97,7 @@ export class OwnFailures {
       silentMs: from(silentMs),
     });
     // Requests that are far apart may have met two outages.
-    const isOneFault = isUrgent(failures) && attemptMs - sinceMs <= 2 * timeoutMs;
+    const isOneFault = isUrgent(failures) && attemptMs - sinceMs <= pace.longer(2 * timeoutMs);
     failures.isConfirmed =
       failures.hadNetwork &&
       (isOneFault || network.worked(cachegroup, { fromMs: halfwayMs, untilMs: nowMs, silentMs: halfwayMs }));

@@ -97,7 +97,7 @@ export class OwnNetwork {
     if (reachedCache(response) || isTrusted) {
       if (isUsable) uplink.answered(cachegroup, poll);
       // A partial response ends with the timeout of the other request.
-      if (response === 'some') workedMs = provenMs(record.fastestPolls, sentMs, endMs, this.#known.delayMs);
+      if (response === 'some') workedMs = provenMs(record.fastestPolls, sentMs, endMs);
       else if (isTrusted) workedMs = endMs;
       if (workedMs - record.responses.latestMs > maxSilenceMs(config)) record.steadyMs = workedMs;
       record.responses.add(workedMs);

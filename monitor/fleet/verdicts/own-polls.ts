@@ -178,7 +178,9 @@ export class OwnPolls {
     const { cache, path } = address;
     // After a stall, `nowMs - durationMs` would date a request from an outage after its end.
     const startMs = endMs - durationMs;
-    const isRefused = durationMs < cache.timeoutMs / 2;
+    // The duration of a timeout is short too if most of it was stalls.
+    const isRefused =
+      durationMs < cache.timeoutMs / 2 && (response !== 'none' || nowMs - startMs < cache.timeoutMs);
     const failures = this.#failures.continue(address, startMs, isRefused);
     const wasConfirmed = failures.isConfirmed;
     failures.polls.add(FAILED);

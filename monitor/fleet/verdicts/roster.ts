@@ -41,12 +41,8 @@ const [NO_GROUP, NO_MEMBER] = [new GroupRow(), new MemberRow(NEVER)];
 const hasFailed = ({ failures }: Pick<MemberRow, 'failures'>): boolean => failures > 0;
 
 /** Returns when the network worked. A request that has waited for it proves nothing about the time when it was sent. */
-export const provenMs = (
-  fastest: RecentMinimum,
-  sentMs: number,
-  arrivedMs: number,
-  delayMs: number,
-): number => Math.max(sentMs, arrivedMs - fastest.addAt(arrivedMs, arrivedMs - sentMs) - JITTER_MS - delayMs);
+export const provenMs = (fastest: RecentMinimum, sentMs: number, arrivedMs: number): number =>
+  Math.max(sentMs, arrivedMs - fastest.addAt(arrivedMs, arrivedMs - sentMs) - JITTER_MS);
 
 /** Knows which monitors and groups are there. See "The roster" in docs/internals/architecture.md. */
 export class Roster {
@@ -168,7 +164,7 @@ export class Roster {
     // A monitor that does not say may run on the same busy host.
     row.delays.add(this.#present.nowMs, row.uplink.delayMs ?? this.#present.delayMs);
     this.noteDistance(group, arrivedMs - sentMs);
-    return provenMs(row.roundTrips, sentMs, arrivedMs, this.#present.delayMs);
+    return provenMs(row.roundTrips, sentMs, arrivedMs);
   }
 
   /** Returns the monitors that have fallen silent since the last call. */

@@ -76,7 +76,7 @@ export function createRoutes(served: Served): readonly Route[] {
     views,
     combined,
     served.groups,
-    () => (served.snapshot()?.monitoring.isFromFile ? [] : served.snapshots.otherNames),
+    () => (served.snapshot()?.monitoring.isFromFile ? [] : served.moved.newNames),
     served.moved.movingFrom,
     served.legacy,
   );
