@@ -5,6 +5,7 @@ import { cacheName } from '../../../common/ids.ts';
 import { askAll } from '../router.ts';
 import {
   assertDown,
+  behindFirewalls,
   cachesOf,
   change,
   forbidDown,
@@ -30,7 +31,7 @@ function scenario(
   title: string,
   options: Partial<CdnOptions>,
   run: (cdn: SimulatedCdn) => Promise<void>,
-  prepare = (_: SimulatedCdn): void => {},
+  prepare: (cdn: SimulatedCdn) => unknown = () => {},
 ): void {
   it(title, async () => {
     for (const calmMs of [0, 1000, 2000]) {
@@ -96,7 +97,7 @@ scenario(
   async (cdn) => {
     cdn.canConnect = (from) => from.group !== 'a';
     cdn.pathOf = ({ group }, { site }) => (group === 'a' && site !== 'a' ? 'silent' : 'open');
-    change(await cdn.run(20_000), 'a1-0', { state: 'refusing', cachegroup: 'a3' });
+    change(await cdn.run(20_000), 'a1-0', { state: 'silent', cachegroup: 'a3' });
     publish(cdn, { moves: new Map([['a1-0', 'a3']]) });
     assert.equal((await cdn.run(25_000)).monitors[1]?.isAvailable(cacheName('a1-0')), false);
   },
@@ -108,8 +109,10 @@ scenario(
   async (cdn) => {
     for (const monitor of cdn.monitors) starve(cdn, monitor, 1000);
     kill(await cdn.run(8000), 'a');
-    change(await cdn.run(5000), 'a1-0', { state: 'silent' });
-    assertDown(await cdn.run(24_000), ['a1-0']);
+    change(await cdn.run(5700), 'a1-0', { state: 'silent' });
+    kill(cdn, 'b');
+    change(cdn, 'b', { state: 'silent' });
+    assertDown(await cdn.run(28_000), ['a1-0', ...cachesOf(cdn, 'b1')]);
   },
 );
 
@@ -132,9 +135,10 @@ scenario(
   { groups: PAIRS, roundTripMs: 80, protocol: 'pessimistic' },
   async (cdn) => {
     for (const monitor of cdn.monitors) starve(cdn, monitor, 400);
-    change(await cdn.run(20_000), 'a2', { state: 'silent' });
+    change(await cdn.run(26_000), 'a2', { state: 'silent' });
     assertDown(await cdn.run(12_500), cachesOf(cdn, 'a2'));
   },
+  behindFirewalls,
 );
 
 scenario(
@@ -213,7 +217,5 @@ scenario(
     change(cdn, 'a1', { state: 'silent' });
     await keepsDown(await cdn.run(15_000), cachesOf(cdn, 'a1'), 10_000);
   },
-  (cdn) => {
-    cdn.pathOf = ({ group }, { site }) => (group === site ? 'open' : 'silent');
-  },
+  behindFirewalls,
 );
