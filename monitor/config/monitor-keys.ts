@@ -309,7 +309,7 @@ export const MONITOR_KEYS = {
   }),
   uplink: optionalString({
     meaning:
-      "A name for this monitor's [uplink](../concepts/distributed-mode.md#groups-that-share-an-uplink), such as its data centre. Groups with the same name share one, and groups with different names do not. If either has none, they share one if requests between them take less than 10 ms.",
+      "A name for this monitor's [uplink](../concepts/distributed-mode.md#groups-that-share-an-uplink), such as its data centre. Monitors with the same name share one, and those with different names do not. If either has none, [they guess](../internals/own-network.md#what-is-beyond-the-uplink).",
     isNew: true,
   }),
 };

@@ -155,6 +155,24 @@ tests:
               web_ui: "#groups"
       - { eval_time: 15m, alertname: TrafficMonitorQuorumLost, exp_alerts: [] }
 
+  - name: one host cannot send for long, and another for a moment
+    interval: 1m
+    input_series:
+      - { series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-1", poller="health", reason="no_socket"}', values: "0+20x10 200x10" }
+      - { series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-1", poller="health", reason="timeout"}', values: "0+20x20" }
+      - { series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-2", poller="health", reason="no_route"}', values: "0x3 5x17" }
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: TrafficMonitorCannotSend
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1, reason: no_socket }
+            exp_annotations:
+              summary: Polls cannot leave the host of tm-1.
+              description: They fail with no_socket, so tm-1 cannot see these caches fail. Its log says what to check.
+              runbook: docs/runbooks/TrafficMonitorCannotSend.md
+              web_ui: "#groups"
+      - { eval_time: 18m, alertname: TrafficMonitorCannotSend, exp_alerts: [] }
+
   - name: two peers are unreachable, then back
     interval: 1m
     input_series:

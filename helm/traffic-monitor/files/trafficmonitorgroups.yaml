@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: 98facb4c8d6a3897
+    trafficcontrol.cdn/spec-hash: 3d15dbe581752de9
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -410,8 +410,8 @@ spec:
                   minLength: 1
                   description: >-
                     A name for the group's uplink, such as its data centre. Groups with the same name share
-                    one, so they do not confirm each other's network. Default: groups less than 10 ms apart
-                    share one.
+                    one, so they do not confirm each other's network. Default: the groups of a cluster share
+                    one.
                   maxLength: 253
                 statsdAddress:
                   type: string

@@ -91,6 +91,22 @@ groups:
           runbook: docs/runbooks/TrafficMonitorCutOff.md
           web_ui: "#groups"
 
+      - alert: TrafficMonitorCannotSend
+        expr: |
+          sum by (namespace, cdn, instance, pod, reason) (
+            rate(tm_poll_failures_total{reason=~"out_of_files|no_socket|no_route"}[5m])
+          ) > 0
+        for: 6m
+        labels:
+          severity: warning
+        annotations:
+          summary: Polls cannot leave the host of {{ $labels.instance }}.
+          description: >-
+            They fail with {{ $labels.reason }}, so {{ $labels.instance }} cannot see these caches fail. Its log says what
+            to check.
+          runbook: docs/runbooks/TrafficMonitorCannotSend.md
+          web_ui: "#groups"
+
       # Also fires while the monitor is down: after some restarts kubelet waits five minutes before the next one.
       - alert: TrafficMonitorRestarting
         expr: |

@@ -1,4 +1,4 @@
-/** See "When a monitor returns 503" in docs/internals/distributed-mode.md. */
+/** See "When a monitor returns 503" in docs/internals/own-network.md. */
 
 import type { GroupName } from '../../../common/ids.ts';
 import type { ObservedCache } from './address.ts';

@@ -172,7 +172,7 @@ const polling = {
   uplink: Type.Optional(
     text({
       description:
-        "A name for the group's uplink, such as its data centre. Groups with the same name share one, so they do not confirm each other's network. Default: groups less than 10 ms apart share one.",
+        "A name for the group's uplink, such as its data centre. Groups with the same name share one, so they do not confirm each other's network. Default: the groups of a cluster share one.",
       maxLength: 253,
     }),
   ),
