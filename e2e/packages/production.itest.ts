@@ -123,10 +123,31 @@ describe('the example for production', { skip: whyNoMachine() ?? missingPrograms
     await untilAnswer('/api/cache-health/edge-3', /is available/);
   });
 
-  test('stops answering on a monitor that is alone', async () => {
-    await server.systemctl('stop', unitOf(2), unitOf(3));
-    await untilAnswer('/api/cache-health/edge-3', /^Service Unavailable/, [1]);
-  });
+  for (const [city, lost, caches] of [
+    ['London', [1, 2], [1, 2]],
+    ['Paris', [3], [3, 4]],
+  ] as const)
+    test(`survives the loss of ${city}`, async () => {
+      const signal = (name: string) =>
+        server.systemctl(
+          'kill',
+          `--signal=${name}`,
+          ...lost.map(unitOf),
+          ...caches.map((one) => `edge-${one === 1 ? '1b' : one}`),
+        );
+      const left = MONITORS.filter((one) => !lost.some((other) => other === one));
+      await signal('STOP');
+      for (const cache of CACHES) {
+        const isLost = caches.some((one) => one === cache);
+        await untilAnswer(
+          `/api/cache-health/edge-${cache}`,
+          isLost ? /is not available/ : /is available/,
+          left,
+        );
+      }
+      await signal('CONT');
+      for (const cache of caches) await untilAnswer(`/api/cache-health/edge-${cache}`, /is available/);
+    });
 });
 
 test("the example's Alertmanager pages for an alert that exists", () => {

@@ -9,8 +9,8 @@ import type { KnownCachegroup, KnownCachegroups } from './verdicts/messages.ts';
 /** The file is written at most this often. */
 export const SAVE_MS = 5000;
 
-/** Without a change of availability, paths and distances are looked at this often. */
-const CALM_SAVES = 12;
+/** Paths and distances are looked at in each of the first saves, and later at this interval or with a new verdict. */
+const SAVES = { first: 12, calm: 120 };
 
 type Parts = Pick<MonitorParts, 'combined' | 'mode' | 'gate'>;
 
@@ -46,7 +46,7 @@ export class MemoryFile {
   save(): Promise<void> {
     const { combined, mode, gate } = this.#parts;
     const isDue =
-      combined.revision !== this.#revision || this.#saves < CALM_SAVES || this.#saves % CALM_SAVES === 0;
+      combined.revision !== this.#revision || this.#saves < SAVES.first || this.#saves % SAVES.calm === 0;
     if (this.#saving !== null || (gate.notReadyReason() ?? mode.refusal) !== null)
       return this.#saving ?? Promise.resolve();
     this.#saves++;

@@ -158,9 +158,18 @@ tests:
   - name: one host cannot send for long, and another for a moment
     interval: 1m
     input_series:
-      - { series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-1", poller="health", reason="no_socket"}', values: "0+20x10 200x10" }
-      - { series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-1", poller="health", reason="timeout"}', values: "0+20x20" }
-      - { series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-2", poller="health", reason="no_route"}', values: "0x3 5x17" }
+      - {
+          series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-1", poller="health", reason="no_socket"}',
+          values: "0+20x10 200x10",
+        }
+      - {
+          series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-1", poller="health", reason="timeout"}',
+          values: "0+20x20",
+        }
+      - {
+          series: 'tm_poll_failures_total{cdn="cdn1", instance="tm-2", poller="health", reason="no_route"}',
+          values: "0x3 5x17",
+        }
     alert_rule_test:
       - eval_time: 8m
         alertname: TrafficMonitorCannotSend

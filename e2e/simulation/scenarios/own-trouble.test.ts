@@ -115,7 +115,10 @@ for (const mode of ['legacy', 'distributed'] as const)
 
     for (const keepsDisks of [true, false])
       it(`a restart without the uplink takes nothing down, ${keepsDisks ? 'with' : 'without'} the files`, async () => {
-        const cdn = Object.assign(cdnOf(mode, ONE_BUILDING), { keepsDisks });
+        const cdn = Object.assign(
+          cdnOf(mode, { ...ONE_BUILDING, statesPlaces: !keepsDisks && mode === 'distributed' }),
+          { keepsDisks },
+        );
         change(await started(cdn), 'b1-0', { state: 'silent' });
         loseUplink(await cdn.run(30_000));
         await cdn.run(10_000);

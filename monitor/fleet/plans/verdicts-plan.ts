@@ -148,7 +148,7 @@ export function planOwnNetwork(peers: readonly MonitorName[], input: VerdictsInp
     return name === group ? [] : [[name, { members, cachegroups: near, isHere }] as const];
   });
   const config: VerdictsConfig = {
-    ...{ ...alone, group, homes, trustsRefusals: true },
+    ...{ ...alone, group, homes, isLegacy: true },
     members: byPlace.get(placeOf(self)) ?? [],
     groups: new Map(others),
     owners: new Map(cachegroups.map((one) => [one, [group]])),

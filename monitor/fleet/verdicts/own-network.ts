@@ -91,8 +91,7 @@ export class OwnNetwork {
     const isFromHost = !reachedCache(response) && uplink.isFromHost(cachegroup, poll);
     const isRefusal = response === 'refused' || response === 'broken';
     // Only the distance tells a firewall on this side from the host.
-    const isTrusted =
-      config.trustsRefusals && isRefusal && (isFromHost || uplink.distanceOf(cachegroup) !== 'far');
+    const isTrusted = config.isLegacy && isRefusal && (isFromHost || uplink.distanceOf(cachegroup) !== 'far');
     if (reachedCache(response) || isRefusal) memory.stopPresuming(cachegroup);
     if (reachedCache(response) || isTrusted) {
       if (isUsable) uplink.answered(cachegroup, poll);

@@ -44,8 +44,8 @@ export interface VerdictsConfig extends VerdictRules, ResultRules {
   readonly homes: VerdictsConfig['owners'];
   /** The city of each cachegroup, if the snapshot shows whether it is this monitor's. */
   readonly cities: ReadonlyMap<CachegroupName, string>;
-  /** True in legacy mode, where a refusal of the cache's host needs no further proof, as in the Go monitor. */
-  readonly trustsRefusals: boolean;
+  /** See "In legacy mode" in docs/internals/own-network.md. */
+  readonly isLegacy: boolean;
   /** The time that a starting member gets to poll its caches for the first time. */
   readonly startTimeoutMs: number;
   /** The value of the key `uplink`. */
@@ -70,7 +70,7 @@ export const NO_CONFIG: VerdictsConfig = {
   owners: new Map(),
   homes: new Map(),
   cities: new Map(),
-  trustsRefusals: false,
+  isLegacy: false,
   uplink: null,
   sites: NO_SITES,
   hasCachesInService: false,
