@@ -141,7 +141,7 @@ describe('the example for production', { skip: whyNoMachine() ?? missingPrograms
         const isLost = caches.some((one) => one === cache);
         await untilAnswer(
           `/api/cache-health/edge-${cache}`,
-          isLost ? /is not available/ : /is available/,
+          isLost ? /is unavailable/ : /is available/,
           left,
         );
       }

@@ -171,6 +171,7 @@ tests:
           values: "0x3 5x17",
         }
     alert_rule_test:
+      - { eval_time: 5m, alertname: TrafficMonitorCannotSend, exp_alerts: [] }
       - eval_time: 8m
         alertname: TrafficMonitorCannotSend
         exp_alerts:

@@ -78,6 +78,16 @@ for (const mode of ['legacy', 'distributed'] as const)
       assertDown(await cdn.run(30_000), [...cachesOf(cdn, 'b1'), ...cachesOf(cdn, 'c1')]);
     });
 
+    it('two monitors keep answering while the only other city dies', async () => {
+      const two = { a: { ...groups.a, members: 2 }, b: groups.b };
+      const cdn = await started(cdnOf(mode, { groups: two, modes: { ...each(mode), 'a-1': mode } }));
+      kill(cdn, 'b');
+      change(cdn, 'b1', { state: 'silent' });
+      for (let ms = 0; ms < 15_000; ms += 200)
+        assert.ok((await cdn.run(200)).alive.every(({ answers }) => answers));
+      assertDown(cdn, cachesOf(cdn, 'b1'));
+    });
+
     for (const code of ['ENETUNREACH', 'EADDRNOTAVAIL', 'EMFILE', 'ENOBUFS'])
       it(`requests that end in ${code} on every host take nothing down, however long that lasts`, async () => {
         const cdn = await started(cdnOf(mode));

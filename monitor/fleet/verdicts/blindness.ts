@@ -8,7 +8,7 @@ import type { Effect } from './messages.ts';
 import { isAnswer } from './observation.ts';
 import type { OwnNetwork } from './own-network.ts';
 import type { Records } from './records.ts';
-import { NEVER, REQUEST_MS } from './timing.ts';
+import { HOP_MS, NEVER, REQUEST_MS } from './timing.ts';
 import type { Uplink } from './uplink.ts';
 
 type Known = Records & { readonly network: OwnNetwork; readonly uplink: Uplink; readonly effects: Effect[] };
@@ -65,12 +65,18 @@ export class Blindness {
 
   /** Returns true if this monitor hears no other group, or none beyond its uplink, and they are probably running. */
   #isIsolated(): boolean {
-    const { uplink, network, roster } = this.#known;
+    const { uplink, network, roster, config } = this.#known;
     const heard = new Set<GroupName>(roster.heard().map(({ group }) => group));
     const isUnheard = (group: GroupName): boolean => !heard.has(group);
     const { expected } = uplink;
     const beyond = expected.filter((group) => uplink.isBeyond(group));
-    return [expected, beyond].some((groups) => groups.every(isUnheard) && network.suggestsCutOff(groups));
+    // The last request of a place that has died is still recent when it falls silent.
+    const hasAskedSince = (group: GroupName): boolean =>
+      roster.group(group).askedMs > roster.group(group).heardMs + config.peerIntervalMs + HOP_MS;
+    return [expected, beyond].some(
+      (groups) =>
+        groups.every(isUnheard) && network.suggestsCutOff(groups.filter(hasAskedSince), uplink.count(groups)),
+    );
   }
 
   /** Returns true if this monitor hears at most half of those that share its uplink, so the fault may be its own. */

@@ -268,7 +268,9 @@ export class Roster {
   isDeaf(group: GroupName, pace: Pace): boolean {
     const { config, nowMs } = this.#present;
     const limitMs =
-      config.members.length > 1 || config.sites.others.has(group) ? threeReportsMs : twoReportsMs;
+      (config.members.length > 1 && !config.isLegacy) || config.sites.others.has(group)
+        ? threeReportsMs
+        : twoReportsMs;
     return nowMs - this.group(group).askedMs > pace.longer(limitMs(config));
   }
 

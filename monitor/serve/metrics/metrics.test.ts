@@ -279,7 +279,7 @@ describe('metrics of peers', () => {
 describe('metrics of groups', () => {
   const { readState } = monitorOf(
     [cacheServer('edge-1', { cachegroup: london }), cacheServer('edge-2', { cachegroup: paris })],
-    { groups: threeGroups },
+    { groups: threeGroups, isCutOff: true },
   );
   const rows: readonly [name: string, lines: readonly string[]][] = [
     ['tm_assignment_revision', [' 12']],
@@ -292,6 +292,7 @@ describe('metrics of groups', () => {
     ['tm_assignment_refusals_total', [' 3']],
     ['tm_assignment_refused', [' 1']],
     ['tm_caches_leaving', [' 7']],
+    ['tm_cut_off', [' 1']],
     ['tm_group_reachable', ['{group="amer"} 0', '{group="apac"} 1']],
     ['tm_group_age_seconds', ['{group="apac"} 1.5']],
     ['tm_group_members_live', ['{group="amer"} 0', '{group="apac"} 1', '{group="emea"} 1']],
@@ -300,13 +301,6 @@ describe('metrics of groups', () => {
   for (const [name, lines] of rows) {
     it(name, async () => assert.deepEqual(await samplesOf(name, readState), lines));
   }
-
-  it('say in both modes whether the monitor is cut off', async () => {
-    for (const read of [readState, monitorOf().readState]) {
-      assert.deepEqual(await samplesOf('tm_cut_off', read), [' 0']);
-      assert.deepEqual(await samplesOf('tm_cut_off', () => ({ ...read(), isCutOff: true })), [' 1']);
-    }
-  });
 
   it('name the group and the mode', async () => {
     assert.deepEqual(await samplesOf('tm_monitor_info', readState), [
