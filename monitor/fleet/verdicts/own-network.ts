@@ -226,7 +226,7 @@ export class OwnNetwork {
    * @param missedMs the time from which the failing cachegroup should have answered
    */
   #sample(hasGroupResponded: boolean, missedMs = NEVER): readonly LiveCachegroup[] | null {
-    const { uplink, paths, self, config } = this.#known;
+    const { uplink, paths, roster, self, config } = this.#known;
     const isOwnedBy = (groups: readonly GroupName[], { name }: LiveCachegroup): boolean =>
       uplink.homesOf(name).some((owner) => groups.includes(owner));
     const wasReached = (name: CachegroupName): boolean =>
@@ -238,7 +238,10 @@ export class OwnNetwork {
       !uplink.isNear(name) &&
       (silentMs !== null || answeredMs < missedMs || wasReached(name));
     const isFar = (one: LiveCachegroup): boolean => uplink.isFar(one.name) === true || mayBeFar(one);
-    const beyond = uplink.expected.filter((group) => uplink.isBeyond(group));
+    // A group that may be far is the same place as its cachegroups, if it has fallen silent with them.
+    const beyond = uplink.expected.filter(
+      (group) => uplink.isBeyond(group) || (uplink.mayBeBeyond(group) && roster.isGroupSilent(group)),
+    );
     const here = this.#liveCachegroups().filter((one) => !isOwnedBy(beyond, one));
     // What may be either counts as both.
     const near = here.filter(({ name }) => uplink.isFar(name) !== true);

@@ -104,14 +104,27 @@ export class Uplink {
     return [...(config.homes.get(cachegroup) ?? []), ...near];
   }
 
+  /** Returns true if a group is beyond the uplink, or delays hide whether it is. */
+  mayBeBeyond(group: GroupName): boolean {
+    const { roster, config } = this.#known;
+    const isStated =
+      config.groups.get(group)?.isHere || config.sites.others.size > 0 || config.uplink !== null;
+    return this.isBeyond(group) || (!isStated && roster.group(group).distance.mostMs >= FAR_GROUP_MS);
+  }
+
   /** Returns how many independent faults it takes to silence these groups: one per other uplink, and per group here. */
   count(groups: readonly GroupName[]): number {
     const seen = new Set<string>();
     let count = 0;
     for (const group of groups) {
-      const { name, sharedWith = [] } = this.#known.roster.group(group).uplink;
-      const keys = [group, ...sharedWith, ...(name === undefined ? [] : [`uplink ${name}`])];
-      if (!this.isBeyond(group) || !keys.some((key) => seen.has(key))) count++;
+      const { name, sharedWith = [], near = [] } = this.#known.roster.group(group).uplink;
+      const keys = [
+        group,
+        ...sharedWith,
+        ...near.map((one) => `beside ${one}`),
+        ...(name === undefined ? [] : [`uplink ${name}`]),
+      ];
+      if (!this.mayBeBeyond(group) || !keys.some((key) => seen.has(key))) count++;
       for (const key of keys) seen.add(key);
     }
     return count;

@@ -311,9 +311,10 @@ describe('metrics of groups', () => {
     ]);
   });
 
-  it('are absent in legacy mode', async () => {
+  it('are absent in legacy mode, except for tm_cut_off', async () => {
     const legacy = monitorOf().readState;
-    for (const [name] of rows) assert.deepEqual(await samplesOf(name, legacy), []);
+    for (const [name] of rows)
+      assert.deepEqual(await samplesOf(name, legacy), name === 'tm_cut_off' ? [' 0'] : []);
   });
 });
 
