@@ -144,6 +144,10 @@ export const foundFaults: readonly FoundFault[] = [
   ['legacy', [2], "a peer's verdict never comes back"],
   // A monitor that no cache answers ignores the near caches of its neighbour.
   ['legacy', [72], 'the only caches that a monitor may reach'],
+  // A restart without a goodbye leaves the others listening on a dead connection.
+  ['groups', [1742191127], 'all monitors get the notifications of one that has lost power'],
+  // Delays make one silent city count as four places.
+  ['busy', [9900034], 'a near city goes down although delays hide its distance'],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];

@@ -219,3 +219,23 @@ scenario(
   },
   behindFirewalls,
 );
+
+scenario('all monitors get the notifications of one that has lost power and returned', {}, async (cdn) => {
+  replace(cdn, 'a-0', 'distributed');
+  change(await cdn.run(12_000), 'a1-0', { state: 'withdrawn' });
+  while (cdn.monitors[0]?.isAvailable(cacheName('a1-0'))) await cdn.run(50);
+  assertDown(await cdn.run(400), ['a1-0']);
+});
+
+scenario(
+  'a near city goes down although delays hide its distance',
+  { ...LEGACY, places: { b: 'a' }, roundTripMs: 12, delaysMs: { 'c-0': 90 } },
+  async (cdn) => {
+    for (const group of ['a', 'b']) {
+      kill(cdn, group);
+      change(cdn, group, { state: 'silent' });
+    }
+    assertDown(await cdn.run(25_000), [...cachesOf(cdn, 'a'), ...cachesOf(cdn, 'b')]);
+  },
+  (cdn) => change(cdn, 'b', { place: 'a' }),
+);

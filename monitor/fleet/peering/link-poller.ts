@@ -1,5 +1,7 @@
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
+import { startRow } from '../../api/observations-route.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
+import { fits } from '../../api/reader.ts';
 import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../links/change-listener.ts';
@@ -63,7 +65,11 @@ interface PolledLink {
   readonly asked: Map<Topic, Set<Member>>;
   readonly closed: AbortController;
   /** This monitor listens to one member, which notifies it for the whole link. */
-  stream: { readonly member: Member; readonly listener: ReturnType<Listen> | undefined } | null;
+  stream: {
+    readonly member: Member;
+    readonly listener: ReturnType<Listen> | undefined;
+    startedMs?: number;
+  } | null;
   /** True if the stream has shown a change that no poll has fetched yet. */
   hasNews: boolean;
   /** The start of the last early poll. */
@@ -246,7 +252,8 @@ export class LinkPoller {
       if (next !== null) this.#poll(polled, next, isEarly);
       if (isRetried || !rotation.isAnswering(member.name)) return;
       // After an outage the listener may be waiting to reconnect, or on a dead connection.
-      if (!isListening || this.#isBetterToListenTo(polled, member)) this.#listen(polled, member);
+      if (!isListening || hasRestarted(polled, member, outcome) || this.#isBetterToListenTo(polled, member))
+        this.#listen(polled, member);
       if (isEarly && polled.isTickDue) this.#tick(polled);
       if (polled.hasNews) this.#fetchNews(polled);
     });
@@ -298,4 +305,13 @@ export class LinkPoller {
       if (await topic.ask(target, member, closed.signal).finally(() => busy.delete(member))) return;
     }
   }
+}
+
+/** Notes the start of the member that notifies this monitor. A loss of power closes no connection, but changes that. */
+function hasRestarted({ stream }: PolledLink, { name }: Member, outcome: LinkResult['outcome']): boolean {
+  const [own] =
+    outcome.kind === 'report' && Array.isArray(outcome.report.starts) ? outcome.report.starts : [];
+  if (stream?.member.name !== name || !fits(startRow, own) || own[0] !== name) return false;
+  stream.startedMs ??= own[1];
+  return stream.startedMs !== own[1];
 }
