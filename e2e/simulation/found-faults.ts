@@ -148,6 +148,8 @@ export const foundFaults: readonly FoundFault[] = [
   ['groups', [1742191127], 'all monitors get the notifications of one that has lost power'],
   // Delays make one silent city count as four places.
   ['busy', [9900034], 'a near city goes down although delays hide its distance'],
+  // The simulation takes it for a flap when a router gets the closed port of a cache, and then avoids it.
+  ['snapshots', [9900050], null],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];
