@@ -163,7 +163,12 @@ export class OwnNetwork {
     if (guessedMs >= silentMs && untilMs > this.#lostMs) return true;
     // A cachegroup that has gone on answering without the uplink does not need it.
     const lostMs = Math.max(guessedMs, this.beyondMs, steadyMs);
-    return responses.latestMs - lostMs > maxSilenceMs(this.#known.config);
+    const outlasts = (timeMs: number): boolean =>
+      responses.latestMs - timeMs > maxSilenceMs(this.#known.config);
+    // The uplink may have worked for as long as a silent cachegroup of unclear distance answered.
+    const mayBeLater = ({ name, answeredMs, silentMs }: LiveCachegroup): boolean =>
+      silentMs !== null && this.#known.uplink.distanceOf(name) === 'unsure' && !outlasts(answeredMs);
+    return outlasts(lostMs) && !this.#liveCachegroups().some(mayBeLater);
   }
 
   /** Returns the cachegroups that keep their last states because the uplink seems lost. Normally there are none. */
@@ -249,7 +254,9 @@ export class OwnNetwork {
     const places = uplink.count(beyond) + far.size;
     if (this.suggestsCutOff(beyond, places)) return [];
     if (hasGroupResponded || !this.suggestsCutOff(uplink.expected)) return near.length > ONE_IN ? near : null;
-    return near.filter((one) => !isOwnedBy([self.group], one));
+    const others = near.filter((one) => !isOwnedBy([self.group], one));
+    // Fewer cachegroups must not make it easier.
+    return near.length > ONE_IN && this.#guessedMs(near) < this.#guessedMs(others) ? near : others;
   }
 
   /** Returns the latest time since which a third of a sample has answered some monitor. */

@@ -1,7 +1,6 @@
 /** The rows of the `Roster`. Times are on this monitor's monotonic clock, unless stated otherwise. */
 
 import type { GroupName, MonitorName } from '../../../common/ids.ts';
-import { LastingMinimum } from '../../../common/lasting-minimum.ts';
 import { RecentMinimum } from '../../../common/recent-minimum.ts';
 import { FAILED, PASSED } from '../../health/overload.ts';
 import { Streak } from '../../health/streak.ts';
@@ -102,8 +101,6 @@ export class GroupRow {
   readonly roundTrips = new RecentMinimum();
   /** A large report takes long to write, so this has the times of all requests. */
   readonly distance = new Distance();
-  /** The delays that it has reported. */
-  readonly delays = new LastingMinimum();
   uplink: ReportedUplink = {};
   /** Without this monitor. */
   members: readonly MemberRow[] = [];

@@ -151,7 +151,9 @@ export class Roster {
   /** Notes how long a group has taken to respond to any request. */
   noteDistance(group: GroupName, durationMs: number): void {
     const { nowMs, delayMs } = this.#present;
-    this.#otherRow(group)?.distance.add(nowMs, durationMs, delayMs);
+    const row = this.#otherRow(group);
+    // A monitor that does not say may run on the same busy host.
+    row?.distance.add(nowMs, durationMs, delayMs + (row.uplink.delayMs ?? delayMs));
   }
 
   /** Records a response. Returns the time at which the network worked, or null if it is not from another group. */
@@ -161,8 +163,6 @@ export class Roster {
     row.answeredMs = Math.max(sentMs, row.answeredMs);
     row.awaitedMs = null;
     row.uplink = uplink ?? row.uplink;
-    // A monitor that does not say may run on the same busy host.
-    row.delays.add(this.#present.nowMs, row.uplink.delayMs ?? this.#present.delayMs);
     this.noteDistance(group, arrivedMs - sentMs);
     return provenMs(row.roundTrips, sentMs, arrivedMs);
   }
@@ -297,8 +297,8 @@ export class Roster {
 
   /** Returns the least round trip to a group without the delays of both sides, or null if it has never responded. */
   distanceTo(group: GroupName): number | null {
-    const { answeredMs, distance, delays } = this.group(group);
-    return answeredMs === NEVER ? null : Math.max(0, distance.leastMs - delays.value);
+    const { answeredMs, distance } = this.group(group);
+    return answeredMs === NEVER ? null : distance.leastMs;
   }
 
   #needsRelay(group: GroupName, nowMs: number): boolean {
