@@ -66,6 +66,16 @@ for (const mode of ['legacy', 'distributed'] as const)
         await keepsDown(await cdn.run(10_000), ['a1-0'], 5000);
       });
 
+    it('a monitor that cannot tell any distance does not take its own cachegroups for near', async () => {
+      const four = { ...groups, a: { members: 1, cachegroups: { a1: 2, a2: 2 } } };
+      const cdn = cdnOf(mode, { groups: four, ...ONE_BUILDING, roundTripMs: 12, delaysMs: each(100) });
+      change(cdn, 'a2', { place: 'next door' });
+      cdn.roundTripMs = (one, other) =>
+        [one, other].every((place) => ['a', 'next door'].includes(place)) ? 2 : 12;
+      loseUplink(await (await started(cdn)).run(20_000));
+      await keepsDown(cdn, [], 40_000);
+    });
+
     it('a monitor that has lost all its peers takes their cities down, because it reaches a third', async () => {
       const far = { ...groups, b: { members: 1, cachegroups: { b1: 2, b2: 1 } } };
       const cdn = cdnOf(mode, { groups: far });

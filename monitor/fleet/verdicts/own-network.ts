@@ -166,8 +166,8 @@ export class OwnNetwork {
     const outlasts = (timeMs: number): boolean =>
       responses.latestMs - timeMs > maxSilenceMs(this.#known.config);
     // The uplink may have worked for as long as a silent cachegroup of unclear distance answered.
-    const mayBeLater = ({ name, answeredMs, silentMs }: LiveCachegroup): boolean =>
-      silentMs !== null && this.#known.uplink.distanceOf(name) === 'unsure' && !outlasts(answeredMs);
+    const mayBeLater = ({ name, answeredMs }: LiveCachegroup): boolean =>
+      answeredMs < fromMs && this.#known.uplink.distanceOf(name) === 'unsure' && !outlasts(answeredMs);
     return outlasts(lostMs) && !this.#liveCachegroups().some(mayBeLater);
   }
 
