@@ -42,6 +42,7 @@ function scenario(
         ...DEFAULT_FAILOVER,
         ...options,
       });
+      for (const cache of cdn.caches) cache.place = cache.site;
       prepare(cdn);
       await run(await (await started(cdn)).run(10_000 + calmMs));
     }

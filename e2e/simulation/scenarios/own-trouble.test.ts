@@ -25,8 +25,18 @@ const groups = {
 const MONITORS = ['a-0', 'b-0', 'c-0'];
 const each = <T>(value: T): Record<string, T> => Object.fromEntries(MONITORS.map((name) => [name, value]));
 
-const cdnOf = (mode: Mode, options: Partial<CdnOptions> = {}): SimulatedCdn =>
-  new SimulatedCdn({ groups, roundTripMs: 80, modes: each(mode), ...DEFAULT_FAILOVER, ...options });
+/** Each group's caches are in a city of their own, wherever its monitors are. */
+function cdnOf(mode: Mode, options: Partial<CdnOptions> = {}): SimulatedCdn {
+  const cdn = new SimulatedCdn({
+    groups,
+    roundTripMs: 80,
+    modes: each(mode),
+    ...DEFAULT_FAILOVER,
+    ...options,
+  });
+  for (const cache of cdn.caches) cache.place = cache.site;
+  return cdn;
+}
 
 /** All monitors are in the building of cachegroup a1. */
 const ONE_BUILDING = { places: { b: 'a', c: 'a' } };
@@ -62,6 +72,7 @@ for (const mode of ['legacy', 'distributed'] as const)
         const cdn = await started(cdnOf(mode, { ...ONE_BUILDING, ...options }));
         loseUplink(cdn);
         await keepsDown(cdn, [], 40_000);
+        assert.ok(cdn.alive.every(({ monitoring }) => monitoring.mode.uplinkProblem !== null));
         crash(cdn, 'a1-0');
         await keepsDown(await cdn.run(10_000), ['a1-0'], 5000);
       });
@@ -96,6 +107,12 @@ for (const mode of ['legacy', 'distributed'] as const)
       for (let ms = 0; ms < 15_000; ms += 200)
         assert.ok((await cdn.run(200)).alive.every(({ answers }) => answers));
       assertDown(cdn, cachesOf(cdn, 'b1'));
+    });
+
+    it('a new monitor serves although firewalls keep it from most cachegroups', async () => {
+      const cdn = cdnOf(mode, { groups: { a: { members: 1, cachegroups: { a1: 1, b1: 1, b2: 1, b3: 1 } } } });
+      cdn.pathOf = (_, { cachegroup }) => (cachegroup === 'a1' ? 'open' : 'silent');
+      assertDown(await cdn.start().run(20_000), cachesOf(cdn, 'b'));
     });
 
     for (const code of ['ENETUNREACH', 'EADDRNOTAVAIL', 'EMFILE', 'ENOBUFS'])
@@ -135,10 +152,9 @@ for (const mode of ['legacy', 'distributed'] as const)
 
     for (const keepsDisks of [true, false])
       it(`a restart without the uplink takes nothing down, ${keepsDisks ? 'with' : 'without'} the files`, async () => {
-        const cdn = Object.assign(
-          cdnOf(mode, { ...ONE_BUILDING, statesPlaces: !keepsDisks && mode === 'distributed' }),
-          { keepsDisks },
-        );
+        const cdn = Object.assign(cdnOf(mode, { ...ONE_BUILDING, statesPlaces: !keepsDisks }), {
+          keepsDisks,
+        });
         change(await started(cdn), 'b1-0', { state: 'silent' });
         loseUplink(await cdn.run(30_000));
         await cdn.run(10_000);

@@ -28,13 +28,13 @@ export class Memory {
     this.#known = known;
   }
 
-  /** Call it after the first config. With nothing stored, a cachegroup may have been alive until now. */
+  /** Call it after the first config. With nothing stored, a cachegroup in another city may have been alive until now. */
   start(stored: KnownCachegroups): void {
-    const { self, paths, caches, uplink, config, nowMs } = this.#known;
+    const { self, paths, caches, uplink, nowMs } = this.#known;
     this.#cachegroups = stored;
     this.#startedMs = nowMs;
-    // Firewalls commonly keep a group from cachegroups, so it presumes only those that coordinates put far away.
-    const mayBeLost = (name: CachegroupName): boolean => config.isLegacy || uplink.isFar(name) === true;
+    // Otherwise a firewall that has always been there is likelier.
+    const mayBeLost = (name: CachegroupName): boolean => uplink.isFar(name) === true;
     if (stored.size === 0) this.#presumed = new Set(caches.byCachegroup.keys().filter(mayBeLost));
     for (const [name, { reached, roundTripMs, available }] of stored) {
       if (!caches.byCachegroup.has(name) || available.ipv4.size + available.ipv6.size === 0) continue;
