@@ -20,8 +20,8 @@ export interface Failures {
   readonly sinceMs: number;
   /** The same, but also for a poll that a busy monitor has not retried. */
   readonly overdueMs: number;
-  /** The same if the first one failed without a wait, or else `NEVER`. Earlier responses may be from before an outage. */
-  readonly refusedMs: number;
+  /** The end of the first one that failed without a wait, or `NEVER`. Earlier responses may be from before an outage. */
+  refusedMs: number;
   readonly polls: Streak;
   /** The start of the latest retry. */
   retriedMs: number;
@@ -84,7 +84,9 @@ export class OwnFailures {
     // If that family has just failed, the cache has been silent since then.
     const recent = [failures, ...both.filter((one) => isUrgent(one))];
     const sinceMs = Math.min(...recent.map((one) => one.overdueMs));
-    const refusedMs = Math.min(...recent.map((one) => one.refusedMs));
+    const [refusedMs = NEVER] = recent
+      .flatMap((one) => (one.refusedMs > NEVER ? one.refusedMs : []))
+      .sort((a, b) => a - b);
     const silentMs = Math.min(sinceMs, self.paths.get(address.path)?.failingMs ?? sinceMs);
     const from = (ms: number): number =>
       Math.max(ms - networkToleranceMs(timeoutMs), refusedMs, attemptMs - timeoutMs - config.intervalMs);
@@ -127,7 +129,7 @@ export class OwnFailures {
   }
 
   /** Continues the failures of an address, unless this monitor has not polled it for a while, or they are outdated. */
-  continue(address: Address, startMs: number, isRefused = false): Failures {
+  continue(address: Address, startMs: number): Failures {
     const { nowMs, config, pace } = this.#known;
     const { cache, answeredMs, observations } = address;
     const known = this.#failures.get(address);
@@ -147,7 +149,7 @@ export class OwnFailures {
     const failures: Failures = {
       sinceMs: nowMs,
       overdueMs: Math.min(nowMs, Math.max(startMs + cache.timeoutMs / 2, nowMs - cache.timeoutMs / 2)),
-      refusedMs: isRefused ? nowMs : NEVER,
+      refusedMs: NEVER,
       retriedMs: NEVER,
       attemptMs: NEVER,
       latestMs: nowMs,

@@ -181,7 +181,8 @@ export class OwnPolls {
     // The duration of a timeout is short too if most of it was stalls.
     const isRefused =
       durationMs < cache.timeoutMs / 2 && (response !== 'none' || nowMs - startMs < cache.timeoutMs);
-    const failures = this.#failures.continue(address, startMs, isRefused);
+    const failures = this.#failures.continue(address, startMs);
+    if (isRefused && failures.refusedMs === NEVER) failures.refusedMs = nowMs;
     const wasConfirmed = failures.isConfirmed;
     failures.polls.add(FAILED);
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
