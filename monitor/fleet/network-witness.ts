@@ -16,6 +16,7 @@ import type { Address } from './verdicts/address.ts';
 import type { Effect, Finding, Input, SentProbe } from './verdicts/messages.ts';
 import type { CachesPlan } from './verdicts/observed-caches.ts';
 import { StateMachine } from './verdicts/state-machine.ts';
+import { twoReportsMs } from './verdicts/timing.ts';
 
 const UP: Verdict = { isAvailable: true, ipv4Available: true, ipv6Available: true, cause: HEALTHY };
 
@@ -115,10 +116,12 @@ export class NetworkWitness implements Witness {
   }
 
   hasWorked(cache: CacheName, sinceMs: number): boolean {
-    const { caches, paths, network, self } = this.known;
+    const { caches, paths, network, config, self } = this.known;
     const observed = caches.get(cache);
     if (observed === undefined) return true;
-    const window = { fromMs: sinceMs, untilMs: monotonicNow(), silentMs: sinceMs };
+    // A peer that restarts is back by then.
+    const fromMs = sinceMs + twoReportsMs(config);
+    const window = { fromMs, untilMs: monotonicNow(), silentMs: fromMs };
     return (
       observed.addresses.some(({ path }) => paths.hasReached(self, path)) &&
       network.worked(observed.cachegroup, window)

@@ -29,7 +29,7 @@ export interface Witness {
   retried(cache: CacheName, family: Family): void;
   /** Returns true if the last poll has failed and counts, false if it may be this monitor's fault, and else null. */
   failureCounts(cache: CacheName, family: Family): boolean | null;
-  /** Returns true if the cache's cachegroup has ever answered, and the network has worked since this time. */
+  /** Returns true if the cache's cachegroup has ever answered, and the network has worked well after this time. */
   hasWorked(cache: CacheName, sinceMs: number): boolean;
   /** Returns the verdict from before this monitor's start, or null. */
   remembered(cache: CacheName): Verdict | null;
@@ -254,7 +254,7 @@ export class PeerRule implements Decider {
     const [peer, opinion] = credible.find(([, { isAvailable }]) => isAvailable) ?? [];
     if (peer !== undefined && opinion !== undefined)
       view.voucher = { peer: peer.name, opinion, lostMs: null };
-    if (voucher === null || credible.length > 0) return [];
+    if (voucher === null || peer !== undefined) return [];
     const { answer } = this.#peers.get(voucher.peer) ?? {};
     const lostMs = voucher.lostMs ?? askedMs;
     const isFailing = FAMILIES.some((family) => this.#witness.failureCounts(name, family) !== null);

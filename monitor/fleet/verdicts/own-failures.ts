@@ -78,9 +78,8 @@ export class OwnFailures {
     const { network, config, pace, self } = this.#known;
     // A later failure over the other IP family serves as the second request, unless that family had failed before.
     const both = addresses.map((one) => this.#failures.get(one)).filter((one) => one !== undefined);
-    const attemptMs = Math.max(
-      ...both.map((one) => (one.sinceMs >= failures.sinceMs - config.intervalMs ? one.attemptMs : NEVER)),
-    );
+    const later = both.filter((one) => one.sinceMs >= failures.sinceMs - config.intervalMs);
+    const { attemptMs, latestMs } = later.reduce((a, b) => (b.attemptMs > a.attemptMs ? b : a), failures);
     // If that family has just failed, the cache has been silent since then.
     const recent = [failures, ...both.filter((one) => isUrgent(one))];
     const sinceMs = Math.min(...recent.map((one) => one.overdueMs));
@@ -92,7 +91,7 @@ export class OwnFailures {
       Math.max(ms - networkToleranceMs(timeoutMs), refusedMs, attemptMs - timeoutMs - config.intervalMs);
     // The end of an outage is known only to within the jitter.
     const untilMs = isUrgent(failures) ? attemptMs : attemptMs - JITTER_MS;
-    const halfwayMs = (attemptMs + failures.latestMs) / 2;
+    const halfwayMs = (attemptMs + latestMs) / 2;
     failures.hadNetwork = network.worked(cachegroup, {
       fromMs: from(sinceMs),
       untilMs,
