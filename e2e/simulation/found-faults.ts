@@ -153,6 +153,12 @@ export const foundFaults: readonly FoundFault[] = [
   // A new monitor takes the firewalls that have always been there for the loss of its uplink.
   ['sequences', [27], 'a new monitor serves although firewalls'],
   ['crashes', [9900038], 'a new monitor serves although firewalls'],
+  // The proof for the second half of a request is dated by an older request over the other IP family.
+  ['busy', [9910006], 'an uplink that returns for a moment confirms no failure'],
+  // The failure of a second peer with the same bad path ends the last "available" of a third.
+  ['busy', [9910052], 'a cache outlasts the restart of the only peer'],
+  // After a loss of power, a monitor behind a firewall is ready before the one that reaches the cache.
+  ['legacy', [9910027], 'a restarted monitor keeps what only a peer reaches'],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];

@@ -138,6 +138,8 @@ export class PeerRule implements Decider {
    */
   peersChanged({ caches, deliveryServices }: PeerChange, timeMs: number, askedMs?: number): void {
     const views = caches.flatMap((name) => this.views.get(name) ?? []);
+    // Any of these caches may show that a peer reaches the cachegroup of an earlier one.
+    for (const view of views) this.#credible(view);
     this.#combined.update(
       views.map((view) => this.#decide(view, timeMs, askedMs)),
       timeMs,
@@ -250,10 +252,18 @@ export class PeerRule implements Decider {
     const { voucher, verdict, monitored } = view;
     const { name, status } = monitored;
     view.voucher = null;
+    view.isKnownToPeers ||= credible.length > 0;
     if (status !== 'REPORTED' || verdict?.isAvailable !== false || this.#protocol !== 'optimistic') return [];
     const [peer, opinion] = credible.find(([, { isAvailable }]) => isAvailable) ?? [];
     if (peer !== undefined && opinion !== undefined)
       view.voucher = { peer: peer.name, opinion, lostMs: null };
+    if (!view.isKnownToPeers && this.#peers.sorted.some(({ lastSuccessMs }) => lastSuccessMs === null)) {
+      // The state from before the start may be that of a peer which has not started yet.
+      const last = this.#witness.remembered(name);
+      return last?.isAvailable && !this.#witness.hasWorked(name, Number.NEGATIVE_INFINITY)
+        ? [{ ...last, lastPollMs: null }]
+        : [];
+    }
     if (voucher === null || peer !== undefined) return [];
     const { answer } = this.#peers.get(voucher.peer) ?? {};
     const lostMs = voucher.lostMs ?? askedMs;

@@ -19,6 +19,8 @@ export class PeerView extends CacheView {
   /** The families whose own verdict rests on such a failure. */
   doubted = NO_FAMILIES;
   voucher: Voucher | null = null;
+  /** True once a peer that reaches it has had an opinion. */
+  isKnownToPeers = false;
   /** The own verdict without the failures in doubt. */
   #counted: Verdict | null = null;
   /** While there are doubts: what it shows, and the last state that this stands for. */

@@ -240,3 +240,49 @@ scenario(
   },
   (cdn) => change(cdn, 'b', { place: 'a' }),
 );
+
+scenario(
+  'in legacy mode, a cache outlasts the restart of the only peer that reaches it',
+  { groups: PAIRS, ...LEGACY },
+  async (cdn) => {
+    cdn.keepsDisks = true;
+    forbidDown(cdn);
+    cdn.pathOf = ({ name }, { cachegroup }) => (cachegroup === 'b1' && name !== 'a-0' ? 'silent' : 'open');
+    replace(await cdn.run(20_000), 'a-0', 'legacy');
+    assertDown(await cdn.run(20_000), []);
+  },
+);
+
+scenario(
+  'an uplink that returns for a moment confirms no failure over the other IP family',
+  { ...ONE_BUILDING, ...BOTH },
+  async (cdn) => {
+    forbidDown(cdn);
+    for (const downMs of [20_000, 20_500]) {
+      setUplink(cdn, 'silent');
+      setUplink(await cdn.run(downMs), 'open');
+      setUplink(await cdn.run(200), 'silent');
+      setUplink(await cdn.run(10_000), 'open');
+      await cdn.run(15_000);
+    }
+  },
+);
+
+scenario(
+  'in legacy mode, a restarted monitor keeps what only a peer reaches until that peer is back',
+  LEGACY,
+  async (cdn) => {
+    cdn.keepsDisks = true;
+    for (const monitor of cdn.monitors) monitor.kill();
+    await keepsDown(
+      cdn.start((name) => name !== 'c-0'),
+      [],
+      20_000,
+    );
+    change(cdn, 'c1-0', { state: 'silent' });
+    assertDown(await cdn.start().run(20_000), ['c1-0']);
+    kill(cdn, 'c');
+    await keepsDown(cdn, ['c1-0'], 20_000);
+  },
+  behindFirewalls,
+);
