@@ -16,7 +16,7 @@ import type { Address } from './verdicts/address.ts';
 import type { Effect, Finding, Input, SentProbe } from './verdicts/messages.ts';
 import type { CachesPlan } from './verdicts/observed-caches.ts';
 import { StateMachine } from './verdicts/state-machine.ts';
-import { twoReportsMs } from './verdicts/timing.ts';
+import { HOP_MS, NEVER, twoReportsMs } from './verdicts/timing.ts';
 
 const UP: Verdict = { isAvailable: true, ipv4Available: true, ipv6Available: true, cause: HEALTHY };
 
@@ -119,6 +119,8 @@ export class NetworkWitness implements Witness {
     const { caches, paths, network, config, self } = this.known;
     const observed = caches.get(cache);
     if (observed === undefined) return true;
+    // Stalls make requests to peers time out.
+    if (sinceMs > NEVER && this.#parts.delay.ms > HOP_MS) return false;
     // A peer that restarts is back by then.
     const fromMs = sinceMs + twoReportsMs(config);
     const window = { fromMs, untilMs: monotonicNow(), silentMs: fromMs };

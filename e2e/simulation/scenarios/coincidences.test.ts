@@ -242,13 +242,14 @@ scenario(
 );
 
 scenario(
-  'in legacy mode, a cache outlasts the restart of the only peer that reaches it',
+  'in legacy mode, a cache outlasts the restart of the only peer that reaches it, and stalls',
   { groups: PAIRS, ...LEGACY },
   async (cdn) => {
     cdn.keepsDisks = true;
     forbidDown(cdn);
     cdn.pathOf = ({ name }, { cachegroup }) => (cachegroup === 'b1' && name !== 'a-0' ? 'silent' : 'open');
     replace(await cdn.run(20_000), 'a-0', 'legacy');
+    for (const monitor of (await cdn.run(20_000)).monitors) starve(cdn, monitor, 1000);
     assertDown(await cdn.run(20_000), []);
   },
 );
@@ -285,4 +286,17 @@ scenario(
     await keepsDown(cdn, ['c1-0'], 20_000);
   },
   behindFirewalls,
+);
+
+scenario(
+  'a firewall that begins to refuse during an outage does not pass for the hosts',
+  { ...ONE_BUILDING, ...LEGACY },
+  async (cdn) => {
+    forbidDown(cdn);
+    setUplink(cdn, 'silent');
+    for (const silentMs of [10_000, 5300, 5600, 5900]) {
+      setUplink(await cdn.run(silentMs), 'blocked');
+      setUplink(await cdn.run(3000), 'silent');
+    }
+  },
 );

@@ -169,6 +169,8 @@ export class Uplink {
     const distance = this.#cachegroups.get(cachegroup);
     if (distance === undefined || handshakeMs === undefined) return false;
     if (distance.rounds < ROUNDS || roundTripOf(distance) < FAR_MS) return response === 'refused';
+    // It has been sent again, so its time says nothing about where it has ended.
+    if (handshakeMs - this.#known.delayMs > roundTripOf(distance) + HOP_MS) return false;
     distance.failed ??= { fastest: new RecentMinimum(), sinceMs: endMs };
     const fastestMs = distance.failed.fastest.addAt(endMs, handshakeMs) - this.#known.delayMs;
     // A busy moment of this process makes a single refusal look late.
