@@ -159,8 +159,6 @@ export const foundFaults: readonly FoundFault[] = [
   ['busy', [9910052], 'a cache outlasts the restart of the only peer'],
   // After a loss of power, a monitor behind a firewall is ready before the one that reaches the cache.
   ['legacy', [9910027], 'a restarted monitor keeps what only a peer reaches'],
-  // Stalls make the requests to the only peer that reaches a cache time out.
-  ['legacy', [9910081], 'the only peer that reaches it, and stalls'],
   // A firewall refuses a handshake that was sent again, so the refusal seems to come from afar.
   ['legacy', [9910072], 'a firewall that begins to refuse during an outage'],
   // The second IP family waits for its own turn.

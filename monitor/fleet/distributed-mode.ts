@@ -129,6 +129,7 @@ export class DistributedMode implements Mode, GroupNews, Actors {
 
   async start(): Promise<void> {
     const { lifetime } = this.#context;
+    this.parts.stalls.start();
     lifetime.every(TICK_INTERVAL_MS, () => this.#tick());
     lifetime.every(TICK_MS, () => {
       this.decider.run({ kind: 'tick', newsDelayMs: this.poller.newsDelayMs });

@@ -16,7 +16,7 @@ import type { Address } from './verdicts/address.ts';
 import type { Effect, Finding, Input, SentProbe } from './verdicts/messages.ts';
 import type { CachesPlan } from './verdicts/observed-caches.ts';
 import { StateMachine } from './verdicts/state-machine.ts';
-import { NEVER, twoReportsMs } from './verdicts/timing.ts';
+import { twoReportsMs } from './verdicts/timing.ts';
 
 const UP: Verdict = { isAvailable: true, ipv4Available: true, ipv6Available: true, cause: HEALTHY };
 
@@ -32,7 +32,7 @@ export interface PeerTimes {
   readonly handshakeMs: number | undefined;
 }
 
-type Parts = Pick<MonitorParts, 'states' | 'stalls' | 'delay' | 'polling' | 'extraPolls' | 'mode'>;
+type Parts = Pick<MonitorParts, 'states' | 'delay' | 'polling' | 'extraPolls' | 'mode'>;
 
 /** Runs the state machine beside Go's rule. It decides no verdict here, and only says which failures count. */
 export class NetworkWitness implements Witness {
@@ -119,8 +119,6 @@ export class NetworkWitness implements Witness {
     const { caches, paths, network, config, self } = this.known;
     const observed = caches.get(cache);
     if (observed === undefined) return true;
-    // Stalls make requests to peers time out.
-    if (sinceMs > NEVER && this.#parts.stalls.stretch > 1) return false;
     // A peer that restarts is back by then.
     const fromMs = sinceMs + twoReportsMs(config);
     const window = { fromMs, untilMs: monotonicNow(), silentMs: fromMs };

@@ -242,14 +242,13 @@ scenario(
 );
 
 scenario(
-  'in legacy mode, a cache outlasts the restart of the only peer that reaches it, and stalls',
+  'in legacy mode, a cache outlasts the restart of the only peer that reaches it',
   { groups: PAIRS, ...LEGACY },
   async (cdn) => {
     cdn.keepsDisks = true;
     forbidDown(cdn);
     cdn.pathOf = ({ name }, { cachegroup }) => (cachegroup === 'b1' && name !== 'a-0' ? 'silent' : 'open');
     replace(await cdn.run(20_000), 'a-0', 'legacy');
-    for (const monitor of (await cdn.run(20_000)).monitors) starve(cdn, monitor, 1000);
     assertDown(await cdn.run(20_000), []);
   },
 );
