@@ -46,6 +46,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^Observations.olderMembers/,
   // A member that is cut off, which the simulation has too.
   /^Observations.isCutOff/,
+  // A legacy monitor with the key `uplink`, or on a host that lacks an IP family.
+  /^CrStates.uplink.(name|lacks)$/,
   // Traffic Ops 8 does not send it.
   /^SnapshotFetch.stats.tm_path$/,
   // Holds, relapses of a minimum, and outliers.
