@@ -136,8 +136,7 @@ export async function checkEdit(edit: RandomEdit, fail: Fail): Promise<Map<strin
   let { fault } = edit;
 
   const watch = async (ms: number, isSteady = false): Promise<void> => {
-    // A closed port is another target than the open one that the router had before.
-    const steadyUse = new Map<string, boolean>();
+    const steadyUse = new Map<SimulatedCache, boolean>();
     for (let leftMs = ms; leftMs > 0; leftMs -= READ_MS) {
       await router.read();
       const { source } = router;
@@ -158,9 +157,8 @@ export async function checkEdit(edit: RandomEdit, fail: Fail): Promise<Map<strin
           if (isUsed && (isSteady || (closedMs.get(cache) ?? 0) > MAX_CLOSED_MS))
             wrong('uses a closed port of');
         } else if (!isUsed && !mayBeDown.has(cache)) wrong('avoids the healthy cache');
-        const target = `${cache.name} ${isClosed(router, cache)}`;
-        if (isSteady && isUsed !== (steadyUse.get(target) ?? isUsed)) wrong('flaps on');
-        if (!limit) steadyUse.set(target, isUsed);
+        if (isSteady && isUsed !== (steadyUse.get(cache) ?? isUsed)) wrong('flaps on');
+        if (!limit) steadyUse.set(cache, isUsed);
       }
     }
   };

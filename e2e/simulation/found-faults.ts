@@ -148,8 +148,6 @@ export const foundFaults: readonly FoundFault[] = [
   ['groups', [1742191127], 'all monitors get the notifications of one that has lost power'],
   // Delays make one silent city count as four places.
   ['busy', [9900034], 'a near city goes down although delays hide its distance'],
-  // The simulation takes it for a flap when a router gets the closed port of a cache, and then avoids it.
-  ['snapshots', [9900050], null],
   // A new monitor takes the firewalls that have always been there for the loss of its uplink.
   ['sequences', [27], 'a new monitor serves although firewalls'],
   ['crashes', [9900038], 'a new monitor serves although firewalls'],
