@@ -31,10 +31,18 @@ test('the check runs beside a monitor: it opens no port, writes no file and send
   ]);
   const spies = [
     t.mock.method(net.Server.prototype, 'listen'),
-    // The lookup of a route connects a UDP socket, but sends nothing.
     t.mock.method(dgram.Socket.prototype, 'send'),
   ];
+  const bind = t.mock.method(dgram.Socket.prototype, 'bind');
+  const connect = t.mock.method(dgram.Socket.prototype, 'connect');
   assertFindings(await check(folder, ['--poll']), 0, []);
+  // Only the lookup of a route binds a socket, by connecting it to the discard port of a cache.
+  assert.deepEqual(
+    bind.mock.calls.map((call) => call.this),
+    connect.mock.calls.filter((call) => call.arguments[0] === 9).map((call) => call.this),
+  );
+  for (const call of bind.mock.calls)
+    assert.throws(() => (call.this as dgram.Socket).address(), { code: 'ERR_SOCKET_DGRAM_NOT_RUNNING' });
   for (const spy of spies) assert.equal(spy.mock.callCount(), 0);
   assert.deepEqual(await child.ended, { code: 0, signal: null }, child.stdout);
   assert.match(child.stdout, /^ok: 3 of 3 caches would be available\ncheck passed\n$/m);
