@@ -46,8 +46,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^Observations.olderMembers/,
   // A member that is cut off, which the simulation has too.
   /^Observations.isCutOff/,
-  // A legacy monitor with the key `uplink`, or on a host that lacks an IP family.
-  /^CrStates.uplink.(name|lacks)$/,
+  // A host that lacks an IP family, which the simulation has.
+  /^CrStates.uplink.lacks$/,
   // Traffic Ops 8 does not send it.
   /^SnapshotFetch.stats.tm_path$/,
   // Holds, relapses of a minimum, and outliers.
@@ -117,7 +117,10 @@ async function startMonitors(t: TestContext) {
   near.folder.write({ monitor: { static_file_dir: near.folder.path } });
   const legacy = await MonitorFolder.create(t, cdn);
   // Statistics have an ETag only while they are cached.
-  legacy.write({ ops: { cdnName: cdn.world.cdn }, monitor: { ...common, stat_flush_interval_ms: 600_000 } });
+  legacy.write({
+    ops: { cdnName: cdn.world.cdn },
+    monitor: { ...common, stat_flush_interval_ms: 600_000, uplink: 'london' },
+  });
   await storeTotalOutage(legacy.path, cdn);
   const monitors = [legacy, far.folder].map(({ port }, at) => ({
     name: monitorName(`tm-0${at + 1}`),
