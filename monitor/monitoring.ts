@@ -234,6 +234,7 @@ export class Monitoring implements MonitorParts {
     await this.protectionLoop.start(this.#context.lifetime);
     await this.#memory.read();
     this.#context.lifetime.every(SAVE_MS, () => void this.#memory.save());
+    this.stalls.start();
     this.delay.start();
     await this.mode.start();
   }

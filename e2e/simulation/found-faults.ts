@@ -159,6 +159,10 @@ export const foundFaults: readonly FoundFault[] = [
   ['legacy', [9910027], 'a restarted monitor keeps what only a peer reaches'],
   // A firewall refuses a handshake that was sent again, so the refusal seems to come from afar.
   ['legacy', [9910072], 'a firewall that begins to refuse during an outage'],
+  // A monitor's own stalls count towards the timeout of a peer.
+  ['legacy', [9910081], 'stalls do not lose the only peer'],
+  // A legacy monitor cannot tell whether the failures of a group's member are confirmed.
+  ['busy', [9910096], 'a throttled legacy monitor believes the failures'],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];

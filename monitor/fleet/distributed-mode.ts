@@ -129,7 +129,6 @@ export class DistributedMode implements Mode, GroupNews, Actors {
 
   async start(): Promise<void> {
     const { lifetime } = this.#context;
-    this.parts.stalls.start();
     lifetime.every(TICK_INTERVAL_MS, () => this.#tick());
     lifetime.every(TICK_MS, () => {
       this.decider.run({ kind: 'tick', newsDelayMs: this.poller.newsDelayMs });
@@ -292,14 +291,14 @@ export class DistributedMode implements Mode, GroupNews, Actors {
     return this.known.caches.isDisputed(cache, this.known.self.group);
   }
 
-  /** The caches that this monitor reports in `?raw`. A last state or a poll that measures less must not override another's. */
+  /** The caches in `?raw`. A last state, an unconfirmed failure or a poll that measures less must not override another's. */
   get ownCaches(): readonly CacheView[] {
     const [{ caches }, { views }] = [this.known, this.decider];
     return views.states.polledLocally.flatMap(({ monitored: { name } }) => {
       const view = views.get(name);
-      const isSure =
-        view?.isKnown && hasOwnVerdict(view) && !caches.isUnknown(name) && !caches.cannotMeasureVerdict(name);
-      return isSure ? view : [];
+      if (!view?.isKnown || !hasOwnVerdict(view)) return [];
+      const isInDoubt = view.verdict?.isAvailable === false && caches.hasUnconfirmedFailure(name);
+      return isInDoubt || caches.isUnknown(name) || caches.cannotMeasureVerdict(name) ? [] : view;
     });
   }
 

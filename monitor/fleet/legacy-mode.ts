@@ -54,7 +54,7 @@ export class LegacyMode implements Mode, VerdictTopic {
     this.links = lifetime.own(new Links(context));
     this.seed = `${self} peer`;
     this.listen = changeListeners(userAgent, this.links.client, parts.onNews);
-    this.poller = lifetime.own(new LinkPoller({ ...context, links: this.links }, this));
+    this.poller = lifetime.own(new LinkPoller({ ...context, links: this.links, stalls: parts.stalls }, this));
   }
 
   get olderMonitors(): readonly string[] {

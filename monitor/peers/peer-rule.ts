@@ -236,7 +236,8 @@ export class PeerRule implements Decider {
       const reached = this.#reached.getOrInsertComputed(peer.name, () => new Set());
       const isAnswer = opinion.isAvailable || isOverload(opinion.cause);
       if (isAnswer) reached.add(server.cachegroup);
-      const checksItsNetwork = peer.answer.uplink !== undefined;
+      // Monitors that name their CDN report only the failures that count, in both modes.
+      const checksItsNetwork = peer.answer.cdn !== undefined;
       return isAnswer || (checksItsNetwork && reached.has(server.cachegroup))
         ? [[peer, opinion] as const]
         : [];

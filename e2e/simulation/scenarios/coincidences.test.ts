@@ -299,3 +299,54 @@ scenario(
     }
   },
 );
+
+scenario('in legacy mode, stalls do not lose the only peer that reaches a cache', LEGACY, async (cdn) => {
+  forbidDown(cdn);
+  cdn.pathOf = ({ name }, { cachegroup }) => (cachegroup === 'a1' && name !== 'c-0' ? 'silent' : 'open');
+  await cdn.run(20_000);
+  for (const monitor of cdn.monitors) starve(cdn, monitor, 1000, 60_000);
+  assertDown(await cdn.run(70_000), []);
+});
+
+scenario(
+  'a throttled legacy monitor believes the failures that a member of a group has confirmed',
+  {
+    groups: {
+      a: { members: 2, cachegroups: { a1: 1 } },
+      b: { members: 1, cachegroups: { b1: 1, b2: 2 } },
+      c: { members: 2, cachegroups: { c1: 2, c2: 2, c3: 2 } },
+    },
+    places: { b: 'a' },
+    roundTripMs: 12,
+    modes: { 'a-0': 'legacy' },
+    delaysMs: { 'a-0': 8, 'a-1': 33, 'b-0': 36, 'c-0': 70, 'c-1': 15 },
+    throttled: ['a-0', 'c-1'],
+  },
+  async (cdn) => {
+    for (const prefix of ['a1', 'b1', 'c']) change(cdn, prefix, { state: 'silent' });
+    const { alive } = await cdn.run(30_000);
+    for (const monitor of alive) assert.equal(monitor.isAvailable(cacheName('a1-0')), false, monitor.name);
+  },
+  (cdn) => change(cdn, 'b', { place: 'a' }),
+);
+
+it('no monitor can tell the death of the last far city from a lost uplink that hides the return of others', async () => {
+  const verdicts = async (fault: (cdn: SimulatedCdn) => void): Promise<string[]> => {
+    const groups = { a: { members: 2, cachegroups: { near: 2, far1: 2, far2: 2, far3: 2 } } };
+    const cdn = new SimulatedCdn({ groups, roundTripMs: 40, ...DEFAULT_FAILOVER, ...LEGACY });
+    for (const cache of cdn.caches) cache.place = cache.cachegroup === 'near' ? 'a' : cache.cachegroup;
+    await started(cdn);
+    for (const prefix of ['far2', 'far3']) change(await cdn.run(30_000), prefix, { state: 'silent' });
+    const changes: string[] = [];
+    fault(await cdn.run(30_000));
+    cdn.onVerdict = ({ name }, cache, isUp) => changes.push(`${cdn.clock.nowMs} ${name} ${cache} ${isUp}`);
+    assertDown(await cdn.run(30_000), cachesOf(cdn, 'far'));
+    return changes;
+  };
+  const afterDeath = await verdicts((cdn) => change(cdn, 'far1', { state: 'silent' }));
+  const afterCut = await verdicts((cdn) => {
+    change(cdn, 'far', { state: 'healthy' });
+    setUplink(cdn, 'silent');
+  });
+  assert.deepEqual(afterCut, afterDeath);
+});

@@ -17,6 +17,7 @@ import {
   sinceAfter,
 } from '../../peers/peer-states.ts';
 import type { ReadinessGate } from '../../peers/readiness-gate.ts';
+import type { EventLoopStalls } from '../../poll/event-loop-stalls.ts';
 import { fetchFailure } from '../../poll/fetch-failure.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import { changeListeners, type Listen, type OnNews } from '../links/change-listener.ts';
@@ -71,6 +72,7 @@ export interface GroupPeeringOptions {
     readonly gate: Pick<ReadinessGate, 'update'>;
     readonly olderPeers: Pick<OlderPeers, 'review'>;
     readonly onNews: OnNews;
+    readonly stalls: EventLoopStalls;
   };
   /** Called with the caches whose state a group or a member knows from its own polls. */
   readonly onAnswer: (reporter: Reporter, caches: Iterable<CacheName>) => void;
@@ -117,7 +119,7 @@ export class GroupPeering implements VerdictTopic {
       this.listen = changeListeners(options.userAgent, options.links.client, options.parts?.onNews);
       this.fetchReport = (...request) => this.#fetchReport(...request).catch((error) => this.#fault(error));
     }
-    this.poller = new LinkPoller(options, this);
+    this.poller = new LinkPoller({ ...options, stalls: options.parts?.stalls }, this);
   }
 
   get pace(): Pace {

@@ -2,6 +2,7 @@ import type { GroupName, MonitorName } from '../../../common/ids.ts';
 import { startRow } from '../../api/observations-route.ts';
 import { OBSERVATIONS_ROUTE } from '../../api/paths.ts';
 import { fits } from '../../api/reader.ts';
+import type { EventLoopStalls } from '../../poll/event-loop-stalls.ts';
 import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { PollLoop } from '../../poll/poll-loop.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../links/change-listener.ts';
@@ -51,6 +52,7 @@ export interface Topic {
 export interface LinkPollerOptions {
   readonly userAgent: string;
   readonly links: Links;
+  readonly stalls?: EventLoopStalls | undefined;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -278,8 +280,9 @@ export class LinkPoller {
     isEarly: boolean,
     done: (outcome: LinkResult['outcome']) => void,
   ): void {
-    const [{ userAgent, links }, { fetchReport }] = [this.#options, this.#verdicts];
-    const connect = (): PeerConnection => new PeerConnection(url, userAgent, options, MAX_IDLE_INTERVALS);
+    const [{ userAgent, links, stalls }, { fetchReport }] = [this.#options, this.#verdicts];
+    const connect = (): PeerConnection =>
+      new PeerConnection(url, userAgent, { ...options, stalls }, MAX_IDLE_INTERVALS);
     const fetchVerdicts = (): void => {
       if (!closed.signal.aborted) connections.getOrInsertComputed(url, connect).fetch(done);
     };

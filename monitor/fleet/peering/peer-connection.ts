@@ -2,6 +2,7 @@ import { monotonicNow } from '../../../common/time.ts';
 import { FINDINGS_HEADER } from '../../api/paths.ts';
 import { monitorBodies } from '../../poll/body-budget.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
+import type { EventLoopStalls } from '../../poll/event-loop-stalls.ts';
 import type { FetchOutcome } from '../../poll/fetch-outcome.ts';
 import { OpenFiles } from '../../poll/open-files.ts';
 import { secureUrl } from '../../poll/redirect.ts';
@@ -16,6 +17,8 @@ export interface PeerPollOptions {
   readonly maxBodyBytes: number;
   /** As in `senderText`. */
   readonly sender?: string;
+  /** If given, this monitor's own stalls do not count towards the timeout. */
+  readonly stalls?: EventLoopStalls | undefined;
 }
 
 /** Only a new connection shows the distance to a peer. */

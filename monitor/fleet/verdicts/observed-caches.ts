@@ -146,6 +146,11 @@ export class ObservedCaches {
     );
   }
 
+  /** Returns true if an own poll of a cache has failed, and this monitor's network may explain that. */
+  hasUnconfirmedFailure(name: CacheName): boolean {
+    return this.#addressesOf(name).some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
+  }
+
   /** Returns true if the verdict on a cache only repeats the verdicts of other groups than this one. */
   isSecondHand(name: CacheName, own: GroupName): boolean {
     const deciding = this.#addressesOf(name).flatMap(({ decision }) => decision.by ?? []);
