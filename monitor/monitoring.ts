@@ -61,7 +61,6 @@ export class Monitoring implements MonitorParts {
   readonly moved = new MovedCaches(this.states);
   readonly history = new CdnHistory();
   readonly answering = new AnsweringCaches(this);
-  /** Measured only with groups. */
   readonly stalls: EventLoopStalls;
   readonly delay: OwnDelay;
   readonly statistics: Statistics;
