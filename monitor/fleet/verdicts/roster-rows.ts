@@ -7,6 +7,9 @@ import { Streak } from '../../health/streak.ts';
 import { Distance } from './distance.ts';
 import { NEVER } from './timing.ts';
 
+/** A request waits for two busy hosts, so it takes one round more than for a handshake to prove a distance. */
+const AGREEING_ROUNDS = 4;
+
 export interface MonitorId {
   readonly group: GroupName;
   /** Empty for a group that answers as a whole. */
@@ -100,7 +103,7 @@ export class GroupRow {
   /** How long its reports take now. */
   readonly roundTrips = new RecentMinimum();
   /** A large report takes long to write, so this has the times of all requests. */
-  readonly distance = new Distance();
+  readonly distance = new Distance(AGREEING_ROUNDS);
   uplink: ReportedUplink = {};
   /** Without this monitor. */
   members: readonly MemberRow[] = [];

@@ -17,9 +17,6 @@ interface CachegroupDistance {
   readonly handshakes: Distance;
   /** The time of an answer includes the cache's own work, and lacks this monitor's stalls. */
   readonly answers: LastingMinimum;
-  /** The number of separate moments with a handshake, and the last one. */
-  rounds: number;
-  roundMs: number;
   /** The handshakes of the polls that have failed since the last answer, and the end of the first. */
   failed: { readonly fastest: RecentMinimum; readonly sinceMs: number } | null;
 }
@@ -133,23 +130,18 @@ export class Uplink {
   /** Measures the distance of a cachegroup with a usable answer. */
   answered(cachegroup: CachegroupName, { handshakeMs, durationMs, endMs }: PollEnd): void {
     const distance = this.#cachegroups.getOrInsertComputed(cachegroup, newDistance);
-    const { delayMs } = this.#known;
     distance.answers.add(endMs, durationMs);
     distance.failed = null;
-    if (handshakeMs === undefined) return;
-    distance.handshakes.add(endMs, handshakeMs, delayMs);
-    if (endMs - distance.roundMs < HOP_MS) return;
-    distance.rounds++;
-    distance.roundMs = endMs;
+    if (handshakeMs !== undefined) distance.handshakes.add(endMs, handshakeMs, this.#known.delayMs);
   }
 
   /** Takes a result of `roundTripTo` from before this monitor's start. New answers overrule it. */
   recall(cachegroup: CachegroupName, roundTripMs: number): void {
     if (roundTripMs < FAR_MS) this.#wereNear.add(cachegroup);
     else {
-      const distance = this.#cachegroups.getOrInsertComputed(cachegroup, newDistance);
-      distance.handshakes.add(this.#known.nowMs, roundTripMs, 0);
-      distance.rounds = ROUNDS;
+      const { handshakes } = this.#cachegroups.getOrInsertComputed(cachegroup, newDistance);
+      for (let ago = ROUNDS; ago > 0; ago--)
+        handshakes.add(this.#known.nowMs - ago * 2 * HOP_MS, roundTripMs, 0);
     }
   }
 
@@ -168,7 +160,7 @@ export class Uplink {
   isFromHost(cachegroup: CachegroupName, { response, handshakeMs, endMs }: PollEnd): boolean {
     const distance = this.#cachegroups.get(cachegroup);
     if (distance === undefined || handshakeMs === undefined) return false;
-    if (distance.rounds < ROUNDS || roundTripOf(distance) < FAR_MS) return response === 'refused';
+    if (distance.handshakes.rounds < ROUNDS || roundTripOf(distance) < FAR_MS) return response === 'refused';
     // It has been sent again, so its time says nothing about where it has ended.
     if (handshakeMs - this.#known.delayMs > roundTripOf(distance) + HOP_MS) return false;
     distance.failed ??= { fastest: new RecentMinimum(), sinceMs: endMs };
@@ -183,14 +175,16 @@ export class Uplink {
     if (distance === undefined) return null;
     const isShort = Math.min(distance.handshakes.ms, distance.answers.value) < this.#farMs;
     if (isShort && mostMsOf(distance) - this.#nearestMs < this.#farMs) return 'near';
-    return distance.rounds >= ROUNDS && roundTripOf(distance) >= this.#farMs ? 'far' : 'unsure';
+    return distance.handshakes.rounds >= ROUNDS && roundTripOf(distance) >= this.#farMs ? 'far' : 'unsure';
   }
 
   /** Returns how soon a cachegroup needs another handshake, or null if it has never answered, or is proven to be near. */
   needsHandshake(cachegroup: CachegroupName): 'soon' | 'later' | null {
     const distance = this.#cachegroups.get(cachegroup);
     if (distance === undefined || mostMsOf(distance) < this.#farMs) return null;
-    return this.distanceOf(cachegroup) === 'far' || distance.rounds >= MAX_ROUNDS ? 'later' : 'soon';
+    return this.distanceOf(cachegroup) === 'far' || distance.handshakes.rounds >= MAX_ROUNDS
+      ? 'later'
+      : 'soon';
   }
 
   /** Returns true if a cachegroup is beyond the uplink, false if nothing shows that, or null if it has never answered. */
@@ -228,10 +222,8 @@ export class Uplink {
 }
 
 const newDistance = (): CachegroupDistance => ({
-  handshakes: new Distance(),
+  handshakes: new Distance(ROUNDS),
   answers: new LastingMinimum(),
-  rounds: 0,
-  roundMs: NEVER,
   failed: null,
 });
 
