@@ -1,6 +1,12 @@
 /** See "In legacy mode" in docs/internals/own-network.md. */
 
-import { type CacheName, type GroupName, groupName, type MonitorName } from '../../common/ids.ts';
+import {
+  type CachegroupName,
+  type CacheName,
+  type GroupName,
+  groupName,
+  type MonitorName,
+} from '../../common/ids.ts';
 import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { PeerUplink } from '../api/router-routes.ts';
@@ -53,6 +59,15 @@ export class NetworkWitness implements Witness {
 
   get known(): StateMachine['known'] {
     return this.#machine.known;
+  }
+
+  get noticeMs(): number {
+    const { intervalMs, longestTimeoutMs } = this.known.config;
+    return intervalMs + 2 * longestTimeoutMs;
+  }
+
+  get isInDoubt(): boolean {
+    return this.known.network.isInDoubt;
   }
 
   /** Call it once `CacheStates` has the plan. */
@@ -128,6 +143,15 @@ export class NetworkWitness implements Witness {
     );
   }
 
+  mayShareFault(peer: string, cachegroup: CachegroupName, sinceMs: number): boolean {
+    const { network, uplink, roster } = this.known;
+    if (network.beyondMs >= sinceMs) return false;
+    const group = this.#groupOf(peer);
+    return (
+      !uplink.isBeyond(group) && !roster.group(group).uplink.near?.includes(cachegroup) && network.needsProof
+    );
+  }
+
   remembered(cache: CacheName): Verdict | null {
     const observed = this.known.caches.get(cache);
     return observed === undefined ? null : this.known.memory.verdictOn(observed);
@@ -146,7 +170,7 @@ export class NetworkWitness implements Witness {
 
   /** Takes the answer of a peer. Its verdicts have no date, so they prove little. */
   peerAnswered(peer: MonitorName, answer: PeerAnswer, { sentMs, arrivedMs, handshakeMs }: PeerTimes): void {
-    const { caches, uplink } = this.known;
+    const { caches, uplink, network } = this.known;
     const group = this.#groupOf(peer);
     this.run({ kind: 'heard', monitors: [{ group, name: peer, sharesPaths: false }], timeMs: arrivedMs });
     // The kernel answers a handshake, so it has no delay of the peer, and none of the work on a large answer.
@@ -158,9 +182,9 @@ export class NetworkWitness implements Witness {
       ),
     );
     // A fault that has silenced this monitor's caches must not have silenced these too.
+    const isSpared = uplink.isBeyond(group) || sentMs - network.respondedMs > this.noticeMs;
     const isHidden = reached.some(
-      ([name]) =>
-        uplink.distanceOf(name) === null && (uplink.isBeyond(group) || answer.uplink?.near.includes(name)),
+      ([name]) => uplink.distanceOf(name) === null && (isSpared || answer.uplink?.near.includes(name)),
     );
     if (reached.length > 0) this.run({ kind: 'reached', timeMs: sentMs, isHidden });
   }
@@ -169,9 +193,9 @@ export class NetworkWitness implements Witness {
     this.run({ kind: 'group-asked', group: this.#groupOf(peer), timeMs: monotonicNow() });
   }
 
-  #groupOf(peer: MonitorName): GroupName {
+  #groupOf(peer: string): GroupName {
     const { groups, group } = this.known.config;
-    return groups.entries().find(([, { members }]) => members.includes(peer))?.[0] ?? group;
+    return groups.entries().find(([, { members }]) => members.some((one) => one === peer))?.[0] ?? group;
   }
 
   /** With `both`, a family that the host lacks is down, as in the Go monitor. */

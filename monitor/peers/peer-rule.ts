@@ -1,6 +1,7 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
+import { monotonicNow } from '../../common/time.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { cacheEvent } from '../health/events.ts';
@@ -17,20 +18,27 @@ import { clearedText, combine, detectedText, isDisputed, withOverloads, withoutG
 import type { CombinedStates, Decision } from './combined-states.ts';
 import type { Decider, DeciderPlan } from './decider.ts';
 import type { PeerVerdict } from './peer-answer.ts';
-import type { PeerChange, PeerState, PeerStates } from './peer-states.ts';
+import type { PeerChange, PeerStates } from './peer-states.ts';
 import { PeerView } from './peer-view.ts';
+import type { Opinions } from './voucher.ts';
 
 /** What the rule for the own network says of this monitor's polls. */
 export interface Witness {
   readonly self: string;
   /** The family that this monitor does not poll because its host lacks it, or null. */
   readonly follows: Family | null;
+  /** The time within which a monitor notices that a cache is dead. */
+  readonly noticeMs: number;
+  /** True while an own failure waits for proof of the uplink. */
+  readonly isInDoubt: boolean;
   polled(poll: ParsedPoll, response: Response): void;
   retried(cache: CacheName, family: Family): void;
   /** Returns true if the last poll has failed and counts, false if it may be this monitor's fault, and else null. */
   failureCounts(cache: CacheName, family: Family): boolean | null;
   /** Returns true if the cache's cachegroup has ever answered, and the network has worked well after this time. */
   hasWorked(cache: CacheName, sinceMs: number): boolean;
+  /** Returns true if a peer may have lost a cachegroup with an uplink that both share, and that has not worked since. */
+  mayShareFault(peer: string, cachegroup: CachegroupName, sinceMs: number): boolean;
   /** Returns the verdict from before this monitor's start, or null. */
   remembered(cache: CacheName): Verdict | null;
 }
@@ -111,8 +119,8 @@ export class PeerRule implements Decider {
         this.#follow(view, family);
         this.#ownChanged(view, family, timeMs);
       }
-      const lostMs = view.voucher?.lostMs ?? null;
-      if (lostMs !== null && this.#witness.hasWorked(name, lostMs))
+      const lostMs = view.voucher.lostMs;
+      if (view.doubtsPeer || (lostMs !== null && this.#witness.hasWorked(name, lostMs)))
         this.#combined.update([this.#decide(view, timeMs)], timeMs);
     }
   }
@@ -166,7 +174,7 @@ export class PeerRule implements Decider {
   isUnknown(cache: CacheName): boolean {
     const view = this.views.get(cache);
     if (view === undefined || !this.waiting.has(view)) return false;
-    return (view.voucher !== null || this.lacksOwnResult(view)) && this.#credible(view).length === 0;
+    return (view.voucher.lostMs !== null || this.lacksOwnResult(view)) && this.#credible(view).length === 0;
   }
 
   retried(cache: CacheName, family: Family): void {
@@ -195,8 +203,8 @@ export class PeerRule implements Decider {
   #decide(view: PeerView, timeMs: number, askedMs?: number): Decision {
     const [{ monitored }, protocol] = [view.state, this.#protocol];
     const { name } = monitored;
-    const { own, opinions } = this.#verdictsOn(view, askedMs);
-    this.waiting[view.doubted.length > 0 || view.voucher?.lostMs != null ? 'add' : 'delete'](view);
+    const { own, opinions } = this.#verdictsOn(view, timeMs, askedMs);
+    this.waiting[view.doubted.length > 0 || view.voucher.lostMs !== null ? 'add' : 'delete'](view);
     const combined = combine(own, opinions, protocol, (opinion) => this.#peers.reporterOf(name, opinion));
     const { verdict, despiteOverload } = withOverloads(monitored, combined, own, opinions, protocol);
     // Peers that agree (D49) or an unpolled cache are not an override.
@@ -211,11 +219,15 @@ export class PeerRule implements Decider {
   }
 
   /** Returns the verdicts that Go's rule combines. Without a poll that counts, a peer's verdict replaces the own one. */
-  #verdictsOn(view: PeerView, askedMs?: number): { own: Verdict | null; opinions: readonly PeerVerdict[] } {
+  #verdictsOn(
+    view: PeerView,
+    timeMs: number,
+    askedMs?: number,
+  ): { own: Verdict | null; opinions: readonly PeerVerdict[] } {
     // Traffic Ops decides whether a cache is in service, and peers may have an older snapshot.
     const isInService = view.monitored.status === 'REPORTED';
     const credible = isInService ? this.#credible(view) : [];
-    const vouched = this.#vouched(view, credible, askedMs);
+    const vouched = this.#vouched(view, credible, timeMs, askedMs);
     if (!isInService) return { own: view.verdict, opinions: [] };
     if (this.lacksOwnResult(view)) {
       const all = credible.length > 0 ? credible.map(([, opinion]) => opinion) : vouched;
@@ -229,49 +241,58 @@ export class PeerRule implements Decider {
   }
 
   /** Returns the opinions that neither a firewall nor the peer's own network explains. */
-  #credible({ monitored: { name, server } }: PeerView): (readonly [PeerState<string>, PeerVerdict])[] {
-    return this.#peers.available.flatMap((peer) => {
-      const opinion = peer.answer.caches.get(name);
+  #credible(view: PeerView): Opinions {
+    const { name, server } = view.monitored;
+    // After an outage, the peer needs time to find that the cache is back.
+    const isOutage = view.doubtsPeer && this.#witness.isInDoubt;
+    const sinceMs = isOutage ? monotonicNow() + this.#witness.noticeMs : (view.peerDownMs ?? monotonicNow());
+    [view.peerDownMs, view.doubtsPeer] = [null, false];
+    return this.#peers.available.flatMap(({ name: peer, answer }) => {
+      const opinion = answer.caches.get(name);
       if (opinion === undefined) return [];
-      const reached = this.#reached.getOrInsertComputed(peer.name, () => new Set());
-      const isAnswer = opinion.isAvailable || isOverload(opinion.cause);
-      if (isAnswer) reached.add(server.cachegroup);
-      // Monitors that name their CDN report only the failures that count, in both modes.
-      const checksItsNetwork = peer.answer.cdn !== undefined;
-      return isAnswer || (checksItsNetwork && reached.has(server.cachegroup))
-        ? [[peer, opinion] as const]
-        : [];
+      const reached = this.#reached.getOrInsertComputed(peer, () => new Set());
+      if (opinion.isAvailable || isOverload(opinion.cause)) reached.add(server.cachegroup);
+      else {
+        // Monitors that name their CDN report only the failures that count, in both modes.
+        if (answer.cdn === undefined || !reached.has(server.cachegroup)) return [];
+        view.peerDownMs = sinceMs;
+        const isDoubted =
+          answer.uplink !== undefined && this.#witness.mayShareFault(peer, server.cachegroup, sinceMs);
+        view.doubtsPeer ||= isDoubted;
+        if (isDoubted) return [];
+      }
+      return [[peer, opinion] as const];
     });
   }
 
-  /** Returns the last opinion of a peer that alone reached a cache. This monitor's own network may have lost the peer. */
-  #vouched(
-    view: PeerView,
-    credible: readonly (readonly [PeerState<string>, PeerVerdict])[],
-    askedMs?: number,
-  ): readonly PeerVerdict[] {
-    const { voucher, verdict, monitored } = view;
+  /** Returns the last opinion of peers that alone reached a cache. This monitor's own network may have lost them. */
+  #vouched(view: PeerView, credible: Opinions, timeMs: number, askedMs?: number): readonly PeerVerdict[] {
+    const { verdict, monitored, voucher } = view;
     const { name, status } = monitored;
-    view.voucher = null;
+    const witness = this.#witness;
+    const own = status === 'REPORTED' && this.#protocol === 'optimistic' ? verdict : null;
+    voucher.update(own, credible, timeMs);
     view.isKnownToPeers ||= credible.length > 0;
-    if (status !== 'REPORTED' || verdict?.isAvailable !== false || this.#protocol !== 'optimistic') return [];
-    const [peer, opinion] = credible.find(([, { isAvailable }]) => isAvailable) ?? [];
-    if (peer !== undefined && opinion !== undefined)
-      view.voucher = { peer: peer.name, opinion, lostMs: null };
-    if (!view.isKnownToPeers && this.#peers.sorted.some(({ lastSuccessMs }) => lastSuccessMs === null)) {
+    const isNew =
+      !view.isKnownToPeers && this.#peers.sorted.some(({ lastSuccessMs }) => lastSuccessMs === null);
+    if (isNew && own?.isAvailable === false) {
       // The state from before the start may be that of a peer which has not started yet.
-      const last = this.#witness.remembered(name);
-      return last?.isAvailable && !this.#witness.hasWorked(name, Number.NEGATIVE_INFINITY)
+      const last = witness.remembered(name);
+      return last?.isAvailable && !witness.hasWorked(name, Number.NEGATIVE_INFINITY)
         ? [{ ...last, lastPollMs: null }]
         : [];
     }
-    if (voucher === null || peer !== undefined) return [];
-    const { answer } = this.#peers.get(voucher.peer) ?? {};
-    const lostMs = voucher.lostMs ?? askedMs;
-    const isFailing = FAMILIES.some((family) => this.#witness.failureCounts(name, family) !== null);
-    if (!isFailing || lostMs === undefined || answer === undefined || answer.caches.has(name)) return [];
-    if (this.#witness.hasWorked(name, lostMs)) return [];
-    view.voucher = { ...voucher, lostMs };
-    return [voucher.opinion];
+    const opinion = voucher.lostOpinion;
+    if (opinion === null) return [];
+    voucher.lostMs ??= askedMs ?? null;
+    // A peer that has not had the time to notice the cache's death was only late.
+    const hasOutlasted = (peer: string): boolean =>
+      (this.#peers.get(peer)?.lastSuccessMs ?? Number.NEGATIVE_INFINITY) > voucher.fellMs + witness.noticeMs;
+    const isFailing = FAMILIES.some((family) => witness.failureCounts(name, family) !== null);
+    const { lostMs, peers } = voucher;
+    if (isFailing && lostMs !== null && peers.some(hasOutlasted) && !witness.hasWorked(name, lostMs))
+      return [opinion];
+    voucher.end();
+    return [];
   }
 }

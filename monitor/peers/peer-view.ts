@@ -2,23 +2,19 @@ import type { Family } from '../../common/snapshot/polling-protocols.ts';
 import { lastStateCause } from '../health/last-state.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
 import { CacheView } from './cache-view.ts';
-import type { PeerVerdict } from './peer-answer.ts';
+import { Voucher } from './voucher.ts';
 
 const NO_FAMILIES: readonly Family[] = [];
-
-/** A peer's verdict that keeps a cache up while it fails this monitor's polls. */
-export interface Voucher {
-  readonly peer: string;
-  readonly opinion: PeerVerdict;
-  /** Once the peer no longer reports it: the time from which this monitor's network must have worked to end it. */
-  readonly lostMs: number | null;
-}
 
 /** A cache in legacy mode. It shows the own verdict, but without the failures that this monitor's network may explain. */
 export class PeerView extends CacheView {
   /** The families whose own verdict rests on such a failure. */
   doubted = NO_FAMILIES;
-  voucher: Voucher | null = null;
+  readonly voucher = new Voucher();
+  /** While a peer has it down: the monotonic time from which the uplink must have worked for that to count. */
+  peerDownMs: number | null = null;
+  /** True until then, if the peer may have lost an uplink that this monitor shares. */
+  doubtsPeer = false;
   /** True once a peer that reaches it has had an opinion. */
   isKnownToPeers = false;
   /** The own verdict without the failures in doubt. */

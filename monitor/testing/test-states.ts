@@ -20,8 +20,8 @@ const ignore = (): void => {};
 
 /** Lets every failure count. */
 const NO_WITNESS: Witness = {
-  ...{ self: 'tm-1', follows: null, polled: ignore, retried: ignore },
-  ...{ failureCounts: () => null, hasWorked: () => true, remembered: () => null },
+  ...{ self: 'tm-1', follows: null, noticeMs: 0, isInDoubt: false, polled: ignore, retried: ignore },
+  ...{ failureCounts: () => null, hasWorked: () => true, remembered: () => null, mayShareFault: () => false },
 };
 
 export const NO_ACTORS: Pick<VerdictLoopOptions, 'actors' | 'onFault'> = {

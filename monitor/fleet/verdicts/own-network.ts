@@ -173,12 +173,8 @@ export class OwnNetwork {
 
   /** Returns the cachegroups that keep their last states because the uplink seems lost. Normally there are none. */
   reviewUplink(): readonly LiveCachegroup[] {
-    const { caches, nowMs } = this.#known;
-    const { beyondMs } = this;
-    const isUnexplained = [...caches.doubts].some(
-      (address) => isUndecided(address) && (address.doubtMs ?? NEVER) > beyondMs,
-    );
-    if (!isUnexplained) return [];
+    if (!this.isInDoubt) return [];
+    const [{ nowMs }, { beyondMs }] = [this.#known, this];
     const sample = this.#sample(!this.hearsNoGroup);
     const workedMs = Math.max(beyondMs, this.#guessedMs(sample));
     const silent = this.#liveCachegroups().filter(({ silentMs }) => (silentMs ?? NEVER) > workedMs);
@@ -188,6 +184,19 @@ export class OwnNetwork {
     if (silent.length > 0) this.#lostMs = nowMs;
     // A proof may still be on its way.
     return silent.filter(({ silentMs }) => nowMs - (silentMs ?? nowMs) >= REQUEST_MS);
+  }
+
+  /** True if a failure has decided nothing yet, and nothing beyond the uplink has answered since. */
+  get isInDoubt(): boolean {
+    const { beyondMs } = this;
+    return this.#known.caches.doubts
+      .values()
+      .some((one) => isUndecided(one) && (one.doubtMs ?? NEVER) > beyondMs);
+  }
+
+  /** True if so many places are beyond the uplink that only their answers show that it works. */
+  get needsProof(): boolean {
+    return this.#sample(!this.hearsNoGroup)?.length === 0;
   }
 
   /** True if no other group has responded lately, so that only caches can show that the network works. */
@@ -280,10 +289,11 @@ export class OwnNetwork {
   }
 
   #silenceReason(nowMs: number): string | null {
-    const { config } = this.#known;
+    const { config, pace } = this.#known;
     const silenceMs = nowMs - this.#reachedMs;
     // Once all caches are drained, their statuses are all that routers need.
-    if (!config.usesNetwork || !config.hasCachesInService || silenceMs <= maxSilenceMs(config)) return null;
+    if (!config.usesNetwork || !config.hasCachesInService || silenceMs <= pace.longer(maxSilenceMs(config)))
+      return null;
     const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';
     return `no cache has answered ${since}: either all are down, or this monitor is cut off from the caches`;
   }

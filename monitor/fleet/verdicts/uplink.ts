@@ -15,7 +15,7 @@ import { HERE } from './verdicts-config.ts';
 
 interface CachegroupDistance {
   readonly handshakes: Distance;
-  /** The time of an answer includes the cache's own work, and lacks this monitor's stalls. */
+  /** The time of an answer includes the cache's own work, and this monitor's stalls. */
   readonly answers: LastingMinimum;
   /** The handshakes of the polls that have failed since the last answer, and the end of the first. */
   failed: { readonly fastest: RecentMinimum; readonly sinceMs: number } | null;
@@ -111,14 +111,15 @@ export class Uplink {
 
   /** Returns how many independent faults it takes to silence these groups: one per other uplink, and per group here. */
   count(groups: readonly GroupName[]): number {
+    const { roster, config } = this.#known;
     const seen = new Set<string>();
     let count = 0;
     for (const group of groups) {
-      const { name, sharedWith = [], near = [] } = this.#known.roster.group(group).uplink;
+      const { name, sharedWith = [], near = [] } = roster.group(group).uplink;
       const keys = [
         group,
         ...sharedWith,
-        ...near.map((one) => `beside ${one}`),
+        ...[...near, ...(config.groups.get(group)?.cachegroups ?? [])].map((one) => `beside ${one}`),
         ...(name === undefined ? [] : [`uplink ${name}`]),
       ];
       if (!this.mayBeBeyond(group) || !keys.some((key) => seen.has(key))) count++;
@@ -130,7 +131,7 @@ export class Uplink {
   /** Measures the distance of a cachegroup with a usable answer. */
   answered(cachegroup: CachegroupName, { handshakeMs, durationMs, endMs }: PollEnd): void {
     const distance = this.#cachegroups.getOrInsertComputed(cachegroup, newDistance);
-    distance.answers.add(endMs, durationMs);
+    distance.answers.add(endMs, durationMs + this.#known.nowMs - endMs);
     distance.failed = null;
     if (handshakeMs !== undefined) distance.handshakes.add(endMs, handshakeMs, this.#known.delayMs);
   }
