@@ -101,20 +101,22 @@ export class Uplink {
     return [...(config.homes.get(cachegroup) ?? []), ...near];
   }
 
-  /** Returns true if a group is beyond the uplink, or delays hide whether it is. */
+  /** Returns true if a group is beyond the uplink, or delays hide whether it is and none of its cachegroups is near. */
   mayBeBeyond(group: GroupName): boolean {
     const { roster, config } = this.#known;
-    const isStated =
-      config.groups.get(group)?.isHere || config.sites.others.size > 0 || config.uplink !== null;
-    return this.isBeyond(group) || (!isStated && roster.group(group).distance.mostMs >= FAR_GROUP_MS);
+    const { isHere, cachegroups = [] } = config.groups.get(group) ?? {};
+    const isStated = isHere || config.sites.others.size > 0 || config.uplink !== null;
+    const isSlow = !isStated && roster.group(group).distance.mostMs >= FAR_GROUP_MS;
+    return this.isBeyond(group) || (isSlow && !cachegroups.some((one) => this.isNear(one)));
   }
 
-  /** Returns how many independent faults it takes to silence these groups: one per other uplink, and per group here. */
+  /** Returns how many independent faults it takes to silence these groups: one per other uplink, and per group that may be here. */
   count(groups: readonly GroupName[]): number {
     const { roster, config } = this.#known;
+    const beyond = groups.filter((group) => this.isBeyond(group));
     const seen = new Set<string>();
-    let count = 0;
-    for (const group of groups) {
+    let count = groups.length - beyond.length;
+    for (const group of beyond) {
       const { name, sharedWith = [], near = [] } = roster.group(group).uplink;
       const keys = [
         group,
@@ -122,7 +124,7 @@ export class Uplink {
         ...[...near, ...(config.groups.get(group)?.cachegroups ?? [])].map((one) => `beside ${one}`),
         ...(name === undefined ? [] : [`uplink ${name}`]),
       ];
-      if (!this.mayBeBeyond(group) || !keys.some((key) => seen.has(key))) count++;
+      if (!keys.some((key) => seen.has(key))) count++;
       for (const key of keys) seen.add(key);
     }
     return count;
