@@ -10,7 +10,7 @@ const SCENARIOS = 'e2e/simulation/scenarios';
 const longSimulations = {
   'simulated verdicts': `${SCENARIOS}/{outages,protection,scale-out,verdicts}.test.ts`,
   'simulated outages of monitors and paths': `${SCENARIOS}/{blindness,silence,slow-paths,uplinks}.test.ts`,
-  'simulated trouble of hosts': `${SCENARIOS}/{own-trouble,coincidences}.test.ts`,
+  'simulated trouble of hosts': `${SCENARIOS}/{own-trouble,coincidences,peer-verdicts}.test.ts`,
   'simulated untidy outages': `${SCENARIOS}/{untidy-outages,judge,defaults}.test.ts`,
   'simulated groups and sites': 'e2e/simulation/**/{cut-off,make-before-break,sites,simulation}.test.ts',
   'simulated snapshots and costs': `${SCENARIOS}/{own-share,snapshots}.test.ts`,

@@ -163,6 +163,22 @@ export const foundFaults: readonly FoundFault[] = [
   ['legacy', [9910081], 'stalls do not lose the only peer'],
   // A legacy monitor cannot tell whether the failures of a group's member are confirmed.
   ['busy', [9910096], 'a throttled legacy monitor believes the failures'],
+  // The last "available" of a peer that was only late keeps a dead cache up.
+  ['legacy', [9940124, 9940140, 9940165, 9940245], 'a peer that dies with a cache does not keep it up'],
+  ['busy', [9940227], 'a peer that dies with a cache does not keep it up'],
+  // A lost peer's last verdict stays only for a cache that is down over both IP families.
+  ['legacy', [9940181], 'a lost peer keeps the IP family up'],
+  // Firewalls leave a peer one far cachegroup, so it cannot see that the shared uplink has failed.
+  ['legacy', [9940076, 9940129, 9940147], 'for the death of its only far cachegroup'],
+  ['busy', [9940065, 9940078, 9940210], 'for the death of its only far cachegroup'],
+  // Only far caches answer, and only to a peer in the same building.
+  ['legacy', [9940058], "far caches that outlast a monitor's own on a peer"],
+  // An answer's time lacks the stalls, so a far cachegroup seems near.
+  ['busy', [9940113], 'because stalls were taken out of their time'],
+  // Delays hide that the peers of two cachegroups are in one city.
+  ['busy', [9940158], 'if their coordinates put them in one far city'],
+  // Stalls delay the news that other groups reach caches.
+  ['busy', [9940020], 'stalls on all hosts do not cut a group off'],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];

@@ -8,6 +8,7 @@ import type { CacheView } from '../peers/cache-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import { PeerRule } from '../peers/peer-rule.ts';
 import type { PeerChange } from '../peers/peer-states.ts';
+import type { PeerView } from '../peers/peer-view.ts';
 import type { Traffic } from '../peers/room.ts';
 import type { MonitorContext, MonitorParts } from './context.ts';
 import { changeListeners, type Listen } from './links/change-listener.ts';
@@ -94,7 +95,9 @@ export class LegacyMode implements Mode, VerdictTopic {
   get ownCaches(): readonly CacheView[] {
     const { decider } = this;
     const { sorted } = decider.views;
-    return decider.waiting.size === 0 ? sorted : sorted.filter((view) => !decider.lacksOwnResult(view));
+    const isOwn = ({ doubted, state }: PeerView): boolean =>
+      doubted.length === 0 || state.own?.isAvailable === true;
+    return decider.waiting.size === 0 ? sorted : sorted.filter(isOwn);
   }
 
   get uplink(): PeerUplink {

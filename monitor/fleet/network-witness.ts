@@ -61,6 +61,10 @@ export class NetworkWitness implements Witness {
     return this.#machine.known;
   }
 
+  get nowMs(): number {
+    return monotonicNow();
+  }
+
   get noticeMs(): number {
     const { intervalMs, longestTimeoutMs } = this.known.config;
     return intervalMs + 2 * longestTimeoutMs;
@@ -143,6 +147,10 @@ export class NetworkWitness implements Witness {
     );
   }
 
+  hasAnswered(cache: CacheName, sinceMs: number): boolean {
+    return this.known.caches.get(cache)?.addresses.some(({ answeredMs }) => answeredMs > sinceMs) === true;
+  }
+
   mayShareFault(peer: string, cachegroup: CachegroupName, sinceMs: number): boolean {
     const { network, uplink, roster } = this.known;
     if (network.beyondMs >= sinceMs) return false;
@@ -173,19 +181,19 @@ export class NetworkWitness implements Witness {
     const { caches, uplink, network } = this.known;
     const group = this.#groupOf(peer);
     this.run({ kind: 'heard', monitors: [{ group, name: peer, sharesPaths: false }], timeMs: arrivedMs });
+    this.run({ kind: 'responded', group, sentMs, arrivedMs, uplink: { ...answer.uplink, delayMs: 0 } });
     // The kernel answers a handshake, so it has no delay of the peer, and none of the work on a large answer.
     if (handshakeMs !== undefined) this.run({ kind: 'timed', group, durationMs: handshakeMs });
-    this.run({ kind: 'responded', group, sentMs, arrivedMs, uplink: { ...answer.uplink, delayMs: 0 } });
     const reached = [...caches.byCachegroup].filter(([, members]) =>
       members.some(
         ({ name, state }) => state.monitored.status === 'REPORTED' && answer.caches.get(name)?.isAvailable,
       ),
     );
     // A fault that has silenced this monitor's caches must not have silenced these too.
-    const isSpared = uplink.isBeyond(group) || sentMs - network.respondedMs > this.noticeMs;
-    const isHidden = reached.some(
-      ([name]) => uplink.distanceOf(name) === null && (isSpared || answer.uplink?.near.includes(name)),
-    );
+    const isSpared = (name: CachegroupName): boolean =>
+      uplink.distanceOf(name) === null &&
+      (uplink.isBeyond(group) || answer.uplink?.near.includes(name) === true);
+    const isHidden = sentMs - network.respondedMs > this.noticeMs || reached.some(([name]) => isSpared(name));
     if (reached.length > 0) this.run({ kind: 'reached', timeMs: sentMs, isHidden });
   }
 

@@ -1,7 +1,6 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
-import { monotonicNow } from '../../common/time.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { cacheEvent } from '../health/events.ts';
@@ -18,7 +17,7 @@ import { clearedText, combine, detectedText, isDisputed, withOverloads, withoutG
 import type { CombinedStates, Decision } from './combined-states.ts';
 import type { Decider, DeciderPlan } from './decider.ts';
 import type { PeerVerdict } from './peer-answer.ts';
-import type { PeerChange, PeerStates } from './peer-states.ts';
+import type { PeerChange, PeerState, PeerStates } from './peer-states.ts';
 import { PeerView } from './peer-view.ts';
 import type { Opinions } from './voucher.ts';
 
@@ -27,6 +26,8 @@ export interface Witness {
   readonly self: string;
   /** The family that this monitor does not poll because its host lacks it, or null. */
   readonly follows: Family | null;
+  /** The monotonic time. */
+  readonly nowMs: number;
   /** The time within which a monitor notices that a cache is dead. */
   readonly noticeMs: number;
   /** True while an own failure waits for proof of the uplink. */
@@ -37,6 +38,8 @@ export interface Witness {
   failureCounts(cache: CacheName, family: Family): boolean | null;
   /** Returns true if the cache's cachegroup has ever answered, and the network has worked well after this time. */
   hasWorked(cache: CacheName, sinceMs: number): boolean;
+  /** Returns true if the cache has answered this monitor after this time. */
+  hasAnswered(cache: CacheName, sinceMs: number): boolean;
   /** Returns true if a peer may have lost a cachegroup with an uplink that both share, and that has not worked since. */
   mayShareFault(peer: string, cachegroup: CachegroupName, sinceMs: number): boolean;
   /** Returns the verdict from before this monitor's start, or null. */
@@ -120,7 +123,7 @@ export class PeerRule implements Decider {
         this.#ownChanged(view, family, timeMs);
       }
       const lostMs = view.voucher.lostMs;
-      if (view.doubtsPeer || (lostMs !== null && this.#witness.hasWorked(name, lostMs)))
+      if (view.doubtedPeers.length > 0 || (lostMs !== null && this.#witness.hasWorked(name, lostMs)))
         this.#combined.update([this.#decide(view, timeMs)], timeMs);
     }
   }
@@ -163,8 +166,8 @@ export class PeerRule implements Decider {
     return this.#peers.opinions(cache).some(({ cause }) => findingsOf(cause).needs === 'rates');
   }
 
-  /** Returns true if no poll of this monitor says anything about a cache now. Peers must not get its verdict. */
-  lacksOwnResult({ doubted, monitored }: PeerView): boolean {
+  /** Returns true if no poll of this monitor says anything about a cache now. */
+  #lacksOwnResult({ doubted, monitored }: PeerView): boolean {
     const isOpen = (one: Family): boolean =>
       doubted.includes(one) || !isPolledOver(monitored, one, this.#polling);
     return doubted.length > 0 && FAMILIES.every(isOpen);
@@ -174,7 +177,7 @@ export class PeerRule implements Decider {
   isUnknown(cache: CacheName): boolean {
     const view = this.views.get(cache);
     if (view === undefined || !this.waiting.has(view)) return false;
-    return (view.voucher.lostMs !== null || this.lacksOwnResult(view)) && this.#credible(view).length === 0;
+    return (view.voucher.lostMs !== null || this.#lacksOwnResult(view)) && this.#credible(view).length === 0;
   }
 
   retried(cache: CacheName, family: Family): void {
@@ -229,7 +232,7 @@ export class PeerRule implements Decider {
     const credible = isInService ? this.#credible(view) : [];
     const vouched = this.#vouched(view, credible, timeMs, askedMs);
     if (!isInService) return { own: view.verdict, opinions: [] };
-    if (this.lacksOwnResult(view)) {
+    if (this.#lacksOwnResult(view)) {
       const all = credible.length > 0 ? credible.map(([, opinion]) => opinion) : vouched;
       const first = all.find(({ isAvailable }) => isAvailable) ?? all[0];
       const last = first ?? (view.isGuess ? this.#witness.remembered(view.monitored.name) : null);
@@ -242,26 +245,28 @@ export class PeerRule implements Decider {
 
   /** Returns the opinions that neither a firewall nor the peer's own network explains. */
   #credible(view: PeerView): Opinions {
-    const { name, server } = view.monitored;
-    // After an outage, the peer needs time to find that the cache is back.
-    const isOutage = view.doubtsPeer && this.#witness.isInDoubt;
-    const sinceMs = isOutage ? monotonicNow() + this.#witness.noticeMs : (view.peerDownMs ?? monotonicNow());
-    [view.peerDownMs, view.doubtsPeer] = [null, false];
+    const [{ name, server }, { downOn, doubtedPeers }, witness] = [view.monitored, view, this.#witness];
+    view.downOn = null;
+    if (doubtedPeers.length > 0) view.doubtedPeers = [];
     return this.#peers.available.flatMap(({ name: peer, answer }) => {
       const opinion = answer.caches.get(name);
       if (opinion === undefined) return [];
       const reached = this.#reached.getOrInsertComputed(peer, () => new Set());
-      if (opinion.isAvailable || isOverload(opinion.cause)) reached.add(server.cachegroup);
-      else {
-        // Monitors that name their CDN report only the failures that count, in both modes.
-        if (answer.cdn === undefined || !reached.has(server.cachegroup)) return [];
-        view.peerDownMs = sinceMs;
-        const isDoubted =
-          answer.uplink !== undefined && this.#witness.mayShareFault(peer, server.cachegroup, sinceMs);
-        view.doubtsPeer ||= isDoubted;
-        if (isDoubted) return [];
+      if (opinion.isAvailable || isOverload(opinion.cause)) {
+        reached.add(server.cachegroup);
+        return [[peer, opinion] as const];
       }
-      return [[peer, opinion] as const];
+      // Monitors that name their CDN report only the failures that count, in both modes.
+      if (answer.cdn === undefined || !reached.has(server.cachegroup)) return [];
+      // After an outage, the peer needs time to find that the cache is back.
+      const isOutage = doubtedPeers.includes(peer) && witness.isInDoubt;
+      const sinceMs = isOutage ? witness.nowMs + witness.noticeMs : (downOn?.get(peer) ?? witness.nowMs);
+      view.downOn = (view.downOn ?? new Map()).set(peer, sinceMs);
+      const isDoubted =
+        answer.uplink !== undefined && witness.mayShareFault(peer, server.cachegroup, sinceMs);
+      if (isDoubted) view.doubtedPeers = [...view.doubtedPeers, peer];
+      // A later answer to this monitor shows that only the peer's path is bad.
+      return isDoubted || witness.hasAnswered(name, sinceMs) ? [] : [[peer, opinion] as const];
     });
   }
 
@@ -273,10 +278,11 @@ export class PeerRule implements Decider {
     const own = status === 'REPORTED' && this.#protocol === 'optimistic' ? verdict : null;
     voucher.update(own, credible, timeMs);
     view.isKnownToPeers ||= credible.length > 0;
-    const isNew =
-      !view.isKnownToPeers && this.#peers.sorted.some(({ lastSuccessMs }) => lastSuccessMs === null);
+    const mayKnowSoon = ({ lastSuccessMs, isAvailable, answer }: PeerState<string>): boolean =>
+      lastSuccessMs === null || (isAvailable && answer.uplink !== undefined && !answer.caches.has(name));
+    const isNew = !view.isKnownToPeers && this.#peers.sorted.some(mayKnowSoon);
     if (isNew && own?.isAvailable === false) {
-      // The state from before the start may be that of a peer which has not started yet.
+      // The state from before the start may be that of a peer which is starting too, or catching up.
       const last = witness.remembered(name);
       return last?.isAvailable && !witness.hasWorked(name, Number.NEGATIVE_INFINITY)
         ? [{ ...last, lastPollMs: null }]

@@ -4,17 +4,17 @@ import { DOWN, type Verdict } from '../health/verdict.ts';
 import { CacheView } from './cache-view.ts';
 import { Voucher } from './voucher.ts';
 
-const NO_FAMILIES: readonly Family[] = [];
+const NONE: readonly never[] = [];
 
 /** A cache in legacy mode. It shows the own verdict, but without the failures that this monitor's network may explain. */
 export class PeerView extends CacheView {
   /** The families whose own verdict rests on such a failure. */
-  doubted = NO_FAMILIES;
+  doubted: readonly Family[] = NONE;
   readonly voucher = new Voucher();
-  /** While a peer has it down: the monotonic time from which the uplink must have worked for that to count. */
-  peerDownMs: number | null = null;
-  /** True until then, if the peer may have lost an uplink that this monitor shares. */
-  doubtsPeer = false;
+  /** The peers that have it down, each with the monotonic time from which the uplink must have worked for that to count. */
+  downOn: Map<string, number> | null = null;
+  /** Those whose failure does not count yet, because they may have lost an uplink that this monitor shares. */
+  doubtedPeers: readonly string[] = NONE;
   /** True once a peer that reaches it has had an opinion. */
   isKnownToPeers = false;
   /** The own verdict without the failures in doubt. */

@@ -20,8 +20,22 @@ const ignore = (): void => {};
 
 /** Lets every failure count. */
 const NO_WITNESS: Witness = {
-  ...{ self: 'tm-1', follows: null, noticeMs: 0, isInDoubt: false, polled: ignore, retried: ignore },
-  ...{ failureCounts: () => null, hasWorked: () => true, remembered: () => null, mayShareFault: () => false },
+  ...{
+    self: 'tm-1',
+    follows: null,
+    nowMs: 0,
+    noticeMs: 0,
+    isInDoubt: false,
+    polled: ignore,
+    retried: ignore,
+  },
+  ...{
+    failureCounts: () => null,
+    hasWorked: () => true,
+    remembered: () => null,
+    mayShareFault: () => false,
+    hasAnswered: () => false,
+  },
 };
 
 export const NO_ACTORS: Pick<VerdictLoopOptions, 'actors' | 'onFault'> = {

@@ -350,3 +350,17 @@ it('no monitor can tell the death of the last far city from a lost uplink that h
   });
   assert.deepEqual(afterCut, afterDeath);
 });
+
+scenario(
+  'stalls on all hosts do not cut a group off whose own caches are dead',
+  { throttled: ['a-0', 'c-0'], delaysMs: { 'a-0': 18, 'b-0': 20, 'c-0': 6 } },
+  async (cdn) => {
+    change(cdn, 'b1', { state: 'silent' });
+    await cdn.run(20_000);
+    for (const monitor of cdn.monitors) starve(cdn, monitor, 1000, 30_000);
+    for (let seconds = 0; seconds < 30; seconds++) {
+      const { alive, caches } = await cdn.run(1000);
+      assertDown({ alive: alive.filter(({ group }) => group === 'b'), caches }, cachesOf(cdn, 'b1'));
+    }
+  },
+);

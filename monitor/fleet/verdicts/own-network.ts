@@ -223,8 +223,10 @@ export class OwnNetwork {
     );
   }
 
+  /** A shortage of CPU delays the refusal of routers, but not the distrust of this monitor's failures. */
   get isCutOff(): boolean {
-    return this.cutOffReason(this.#known.nowMs) !== null;
+    const { nowMs, usualPace } = this.#known;
+    return (this.#silenceReason(nowMs, usualPace) ?? this.cutOffReason(nowMs)) !== null;
   }
 
   /** True if this monitor should poll some cache now, so that it does not count as cut off. */
@@ -288,8 +290,8 @@ export class OwnNetwork {
     }));
   }
 
-  #silenceReason(nowMs: number): string | null {
-    const { config, pace } = this.#known;
+  #silenceReason(nowMs: number, pace = this.#known.pace): string | null {
+    const { config } = this.#known;
     const silenceMs = nowMs - this.#reachedMs;
     // Once all caches are drained, their statuses are all that routers need.
     if (!config.usesNetwork || !config.hasCachesInService || silenceMs <= pace.longer(maxSilenceMs(config)))

@@ -103,10 +103,17 @@ export class GroupRow {
   /** How long its reports take now. */
   readonly roundTrips = new RecentMinimum();
   /** A large report takes long to write, so this has the times of all requests. */
-  readonly distance = new Distance(AGREEING_ROUNDS);
+  distance = new Distance(AGREEING_ROUNDS);
   uplink: ReportedUplink = {};
   /** Without this monitor. */
   members: readonly MemberRow[] = [];
+
+  /** Takes what it says of its uplink. The times from before it has named its delay do not count. */
+  report(uplink = this.uplink): void {
+    if (this.uplink.delayMs === undefined && uplink.delayMs !== undefined)
+      this.distance = new Distance(AGREEING_ROUNDS);
+    this.uplink = uplink;
+  }
 }
 
 /** The result of polling a member for its verdicts. `starting` means that it runs but does not know its caches yet. */

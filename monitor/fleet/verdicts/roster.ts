@@ -162,7 +162,7 @@ export class Roster {
     if (row === undefined) return null;
     row.answeredMs = Math.max(sentMs, row.answeredMs);
     row.awaitedMs = null;
-    row.uplink = uplink ?? row.uplink;
+    row.report(uplink);
     this.noteDistance(group, arrivedMs - sentMs);
     return provenMs(row.roundTrips, sentMs, arrivedMs);
   }

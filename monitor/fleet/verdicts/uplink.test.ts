@@ -54,13 +54,45 @@ function uplinkOf(ownerMs: number | null, changes: Partial<VerdictsConfig> = {},
   const uplink = new Uplink(known);
   /** Records an answer on a new connection at each of these times. */
   const answer = (timesMs: readonly number[], handshakeMs: number, durationMs = 2 * handshakeMs): Uplink => {
-    for (const endMs of timesMs) uplink.answered(edge, { response: 'some', handshakeMs, durationMs, endMs });
+    for (const endMs of timesMs) {
+      known.nowMs = endMs;
+      uplink.answered(edge, { response: 'some', handshakeMs, durationMs, endMs });
+    }
     return uplink;
   };
-  return { uplink, answer };
+  return { known, uplink, answer };
 }
 
 const THRICE = [0, 3000, 6000];
+
+describe('two silent groups', () => {
+  const [b, c] = [groupName('b'), groupName('c')];
+
+  function faults(timesMs: readonly number[], { sharedWith = [] as string[], isOneCity = false }): number {
+    const known = new Records(monitorName('self-0'));
+    const group = { members: [], cachegroups: isOneCity ? [edge] : [] };
+    known.config = { ...NO_CONFIG, groups: new Map([b, c].map((name) => [name, group])) };
+    known.roster.configure('self-0');
+    for (const durationMs of timesMs) {
+      known.nowMs += 3000;
+      for (const name of [b, c])
+        known.roster.noteResponse(name, known.nowMs - durationMs, known.nowMs, { sharedWith });
+    }
+    return new Uplink(known).count([b, c]);
+  }
+
+  it('are one fault if they are far, and share an uplink', () => {
+    assert.equal(faults([80, 80, 80, 80], { sharedWith: [b, c] }), 1);
+  });
+
+  it('are one fault if their coordinates put them in one far city', () => {
+    assert.equal(faults([80, 80, 80, 80], { isOneCity: true }), 1);
+  });
+
+  it('are two faults if only delays make them seem far', () => {
+    assert.equal(faults([31, 106, 176, 210], { sharedWith: [b, c] }), 2);
+  });
+});
 
 describe('with sites', () => {
   const sitesOf = (other: string) => ({ sites: { ...NO_SITES, others: new Map([[groupName(other), []]]) } });
@@ -91,6 +123,14 @@ describe('the answers of a cachegroup', () => {
 
   it('prove it if its owner is near, but states another uplink', () => {
     assert.equal(isFar(uplinkOf(9, { uplink: 'one' }, 'two').answer(THRICE, 1)), true);
+  });
+
+  it('do not show that it is near only because stalls were taken out of their time', () => {
+    const { known, uplink, answer } = uplinkOf(2);
+    answer(THRICE, 30);
+    known.nowMs = 9100;
+    uplink.answered(edge, { response: 'some', durationMs: 0, endMs: 9000 });
+    assert.equal(isFar(uplink), true);
   });
 
   it('are needed to know its distance, which firewalls may therefore hide', () => {
