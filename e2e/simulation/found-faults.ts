@@ -179,6 +179,16 @@ export const foundFaults: readonly FoundFault[] = [
   ['busy', [9940158], 'if their coordinates put them in one far city'],
   // Stalls delay the news that other groups reach caches.
   ['busy', [9940020], 'stalls on all hosts do not cut a group off'],
+  // A monitor in doubt takes the verdict of a peer with a bad path.
+  ['legacy', [9950001], 'that the own polls have refuted'],
+  // Only caches that a monitor has never reached show that it works.
+  ['legacy', [9950152], 'a cachegroup that only peers still reach'],
+  // A restarted monitor drops its states once all peers have answered, although one is catching up.
+  ['legacy', [9950228], 'while the only peers that know are in doubt'],
+  // A monitor that returns reports a last state over the IP family that it has not polled yet.
+  ['busy', [9950174], 'a last state over one IP family does not reach peers'],
+  // The first time to a group lacks that group's delay.
+  ['busy', [9950009], 'from before it has named its delay'],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];

@@ -15,7 +15,7 @@ import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Response } from '../health/response.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
-import type { Witness } from '../peers/peer-rule.ts';
+import type { Witness } from '../peers/witness.ts';
 import type { MonitorContext, MonitorParts } from './context.ts';
 import type { VerdictsPlan } from './plans/verdicts-plan.ts';
 import type { Address } from './verdicts/address.ts';

@@ -1,5 +1,4 @@
-import type { CachegroupName, CacheName } from '../../common/ids.ts';
-import { keepOnly } from '../../common/maps.ts';
+import type { CacheName } from '../../common/ids.ts';
 import type { Family, PollingProtocol } from '../../common/snapshot/polling-protocols.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheStates } from '../health/cache-states.ts';
@@ -7,7 +6,6 @@ import { cacheEvent } from '../health/events.ts';
 import { isUpOver } from '../health/family-events.ts';
 import { findingsOf } from '../health/findings.ts';
 import { isPolledOver } from '../health/monitored-cache.ts';
-import { isOverload } from '../health/overload.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Response } from '../health/response.ts';
 import type { Verdict } from '../health/verdict.ts';
@@ -17,34 +15,10 @@ import { clearedText, combine, detectedText, isDisputed, withOverloads, withoutG
 import type { CombinedStates, Decision } from './combined-states.ts';
 import type { Decider, DeciderPlan } from './decider.ts';
 import type { PeerVerdict } from './peer-answer.ts';
-import type { PeerChange, PeerState, PeerStates } from './peer-states.ts';
+import type { PeerChange, PeerStates } from './peer-states.ts';
+import { PeerTrust } from './peer-trust.ts';
 import { PeerView } from './peer-view.ts';
-import type { Opinions } from './voucher.ts';
-
-/** What the rule for the own network says of this monitor's polls. */
-export interface Witness {
-  readonly self: string;
-  /** The family that this monitor does not poll because its host lacks it, or null. */
-  readonly follows: Family | null;
-  /** The monotonic time. */
-  readonly nowMs: number;
-  /** The time within which a monitor notices that a cache is dead. */
-  readonly noticeMs: number;
-  /** True while an own failure waits for proof of the uplink. */
-  readonly isInDoubt: boolean;
-  polled(poll: ParsedPoll, response: Response): void;
-  retried(cache: CacheName, family: Family): void;
-  /** Returns true if the last poll has failed and counts, false if it may be this monitor's fault, and else null. */
-  failureCounts(cache: CacheName, family: Family): boolean | null;
-  /** Returns true if the cache's cachegroup has ever answered, and the network has worked well after this time. */
-  hasWorked(cache: CacheName, sinceMs: number): boolean;
-  /** Returns true if the cache has answered this monitor after this time. */
-  hasAnswered(cache: CacheName, sinceMs: number): boolean;
-  /** Returns true if a peer may have lost a cachegroup with an uplink that both share, and that has not worked since. */
-  mayShareFault(peer: string, cachegroup: CachegroupName, sinceMs: number): boolean;
-  /** Returns the verdict from before this monitor's start, or null. */
-  remembered(cache: CacheName): Verdict | null;
-}
+import type { Witness } from './witness.ts';
 
 const FAMILIES = ['ipv4', 'ipv6'] as const;
 
@@ -59,8 +33,7 @@ export class PeerRule implements Decider {
   readonly #audience: Audience;
   readonly #witness: Witness;
   readonly #overridden = new WeakSet<CacheView>();
-  /** The cachegroups that each peer has reached. A firewall may explain what it says of any other. */
-  readonly #reached = new Map<string, Set<CachegroupName>>();
+  readonly #trust: PeerTrust;
   #protocol: HealthProtocol = 'optimistic';
   #polling: PollingProtocol = 'both';
 
@@ -76,13 +49,14 @@ export class PeerRule implements Decider {
     this.#combined = combined;
     this.#audience = audience;
     this.#witness = witness;
+    this.#trust = new PeerTrust(peers, witness);
   }
 
   apply({ health, settings }: DeciderPlan, nowMs: number): void {
     const { views } = this;
     this.#protocol = settings.healthProtocol;
     this.#polling = health.protocol;
-    keepOnly(this.#reached, new Set(this.#peers.sorted.map(({ name }) => name)));
+    this.#trust.apply();
     views.apply();
     this.waiting.clear();
     for (const view of views.sorted) {
@@ -150,7 +124,7 @@ export class PeerRule implements Decider {
   peersChanged({ caches, deliveryServices }: PeerChange, timeMs: number, askedMs?: number): void {
     const views = caches.flatMap((name) => this.views.get(name) ?? []);
     // Any of these caches may show that a peer reaches the cachegroup of an earlier one.
-    for (const view of views) this.#credible(view);
+    for (const view of views) this.#trust.credible(view);
     this.#combined.update(
       views.map((view) => this.#decide(view, timeMs, askedMs)),
       timeMs,
@@ -177,7 +151,9 @@ export class PeerRule implements Decider {
   isUnknown(cache: CacheName): boolean {
     const view = this.views.get(cache);
     if (view === undefined || !this.waiting.has(view)) return false;
-    return (view.voucher.lostMs !== null || this.#lacksOwnResult(view)) && this.#credible(view).length === 0;
+    return (
+      (view.voucher.lostMs !== null || this.#lacksOwnResult(view)) && this.#trust.credible(view).length === 0
+    );
   }
 
   retried(cache: CacheName, family: Family): void {
@@ -229,8 +205,9 @@ export class PeerRule implements Decider {
   ): { own: Verdict | null; opinions: readonly PeerVerdict[] } {
     // Traffic Ops decides whether a cache is in service, and peers may have an older snapshot.
     const isInService = view.monitored.status === 'REPORTED';
-    const credible = isInService ? this.#credible(view) : [];
-    const vouched = this.#vouched(view, credible, timeMs, askedMs);
+    const credible = isInService ? this.#trust.credible(view) : [];
+    const own = isInService && this.#protocol === 'optimistic' ? view.verdict : null;
+    const vouched = this.#trust.vouched(view, own, credible, timeMs, askedMs);
     if (!isInService) return { own: view.verdict, opinions: [] };
     if (this.#lacksOwnResult(view)) {
       const all = credible.length > 0 ? credible.map(([, opinion]) => opinion) : vouched;
@@ -241,64 +218,5 @@ export class PeerRule implements Decider {
     }
     const opinions = [...this.#peers.opinions(view.monitored.name), ...vouched];
     return withoutGuesses(view.verdict, opinions, this.#witness.follows);
-  }
-
-  /** Returns the opinions that neither a firewall nor the peer's own network explains. */
-  #credible(view: PeerView): Opinions {
-    const [{ name, server }, { downOn, doubtedPeers }, witness] = [view.monitored, view, this.#witness];
-    view.downOn = null;
-    if (doubtedPeers.length > 0) view.doubtedPeers = [];
-    return this.#peers.available.flatMap(({ name: peer, answer }) => {
-      const opinion = answer.caches.get(name);
-      if (opinion === undefined) return [];
-      const reached = this.#reached.getOrInsertComputed(peer, () => new Set());
-      if (opinion.isAvailable || isOverload(opinion.cause)) {
-        reached.add(server.cachegroup);
-        return [[peer, opinion] as const];
-      }
-      // Monitors that name their CDN report only the failures that count, in both modes.
-      if (answer.cdn === undefined || !reached.has(server.cachegroup)) return [];
-      // After an outage, the peer needs time to find that the cache is back.
-      const isOutage = doubtedPeers.includes(peer) && witness.isInDoubt;
-      const sinceMs = isOutage ? witness.nowMs + witness.noticeMs : (downOn?.get(peer) ?? witness.nowMs);
-      view.downOn = (view.downOn ?? new Map()).set(peer, sinceMs);
-      const isDoubted =
-        answer.uplink !== undefined && witness.mayShareFault(peer, server.cachegroup, sinceMs);
-      if (isDoubted) view.doubtedPeers = [...view.doubtedPeers, peer];
-      // A later answer to this monitor shows that only the peer's path is bad.
-      return isDoubted || witness.hasAnswered(name, sinceMs) ? [] : [[peer, opinion] as const];
-    });
-  }
-
-  /** Returns the last opinion of peers that alone reached a cache. This monitor's own network may have lost them. */
-  #vouched(view: PeerView, credible: Opinions, timeMs: number, askedMs?: number): readonly PeerVerdict[] {
-    const { verdict, monitored, voucher } = view;
-    const { name, status } = monitored;
-    const witness = this.#witness;
-    const own = status === 'REPORTED' && this.#protocol === 'optimistic' ? verdict : null;
-    voucher.update(own, credible, timeMs);
-    view.isKnownToPeers ||= credible.length > 0;
-    const mayKnowSoon = ({ lastSuccessMs, isAvailable, answer }: PeerState<string>): boolean =>
-      lastSuccessMs === null || (isAvailable && answer.uplink !== undefined && !answer.caches.has(name));
-    const isNew = !view.isKnownToPeers && this.#peers.sorted.some(mayKnowSoon);
-    if (isNew && own?.isAvailable === false) {
-      // The state from before the start may be that of a peer which is starting too, or catching up.
-      const last = witness.remembered(name);
-      return last?.isAvailable && !witness.hasWorked(name, Number.NEGATIVE_INFINITY)
-        ? [{ ...last, lastPollMs: null }]
-        : [];
-    }
-    const opinion = voucher.lostOpinion;
-    if (opinion === null) return [];
-    voucher.lostMs ??= askedMs ?? null;
-    // A peer that has not had the time to notice the cache's death was only late.
-    const hasOutlasted = (peer: string): boolean =>
-      (this.#peers.get(peer)?.lastSuccessMs ?? Number.NEGATIVE_INFINITY) > voucher.fellMs + witness.noticeMs;
-    const isFailing = FAMILIES.some((family) => witness.failureCounts(name, family) !== null);
-    const { lostMs, peers } = voucher;
-    if (isFailing && lostMs !== null && peers.some(hasOutlasted) && !witness.hasWorked(name, lostMs))
-      return [opinion];
-    voucher.end();
-    return [];
   }
 }

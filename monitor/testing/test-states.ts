@@ -13,8 +13,9 @@ import type { CacheView } from '../peers/cache-view.ts';
 import { type CombinedOptions, CombinedStates } from '../peers/combined-states.ts';
 import type { Decider } from '../peers/decider.ts';
 import { MovedCaches } from '../peers/moved-caches.ts';
-import { PeerRule, type Witness } from '../peers/peer-rule.ts';
+import { PeerRule } from '../peers/peer-rule.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
+import type { Witness } from '../peers/witness.ts';
 
 const ignore = (): void => {};
 

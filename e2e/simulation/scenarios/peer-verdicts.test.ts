@@ -2,7 +2,16 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
-import { assertDown, behindFirewalls, cachesOf, change, kill, started } from '../scenarios.ts';
+import {
+  assertDown,
+  behindFirewalls,
+  cachesOf,
+  change,
+  keepsDown,
+  kill,
+  replace,
+  started,
+} from '../scenarios.ts';
 import { type CdnOptions, DEFAULT_FAILOVER, SimulatedCdn } from '../simulated-cdn.ts';
 
 const modes = { 'a-0': 'legacy', 'b-0': 'legacy', 'b-1': 'legacy' } as const;
@@ -83,5 +92,58 @@ scenario(
   async (cdn) => {
     change(cdn, 'a', { state: 'silent' });
     assertDown(await cdn.run(20_000), cachesOf(cdn, 'a'));
+  },
+);
+
+const FAR = { far: ['a1', 'a2', 'b1'], places: {} };
+
+scenario("a peer's failure that the own polls have refuted never replaces them", FAR, async (cdn) => {
+  cdn.pathOf = ({ name }, { cachegroup }) => (name === 'b-0' && cachegroup === 'b1' ? 'silent' : 'open');
+  forbidLoss(await cdn.run(20_000), 'b1-0', 'ipv4');
+  cdn.pathOf = ({ name }, { cachegroup }) =>
+    name === 'a-0' || (name === 'b-0' && cachegroup === 'b1') ? 'silent' : 'open';
+  cdn.canConnect = (from, to) => from.name !== 'a-0' || to.name === 'b-0';
+  (await cdn.run(4000)).canConnect = (from) => from.name !== 'a-0';
+  await cdn.run(20_000);
+});
+
+scenario('a cachegroup that only peers still reach shows that a monitor works', FAR, async (cdn) => {
+  const reach = (paths: RegExp): Promise<SimulatedCdn> => {
+    cdn.pathOf = ({ group }, { cachegroup }) => (paths.test(`${group} ${cachegroup}`) ? 'open' : 'silent');
+    return cdn.run(20_000);
+  };
+  await reach(/a a2|b a1|b b1/);
+  change(cdn, 'b1', { state: 'silent' });
+  await reach(/a a2|b a1/);
+  assertDown(await reach(/b a1/), [...cachesOf(cdn, 'a2'), ...cachesOf(cdn, 'b1')]);
+});
+
+scenario(
+  'a restarted monitor keeps its states while the only peers that know are in doubt',
+  FAR,
+  async (cdn) => {
+    cdn.keepsDisks = true;
+    cdn.pathOf = ({ group }, { site }) => (group === 'a' && site === 'a' ? 'open' : 'silent');
+    cdn.canConnect = (from, to) => from.group === 'a' || to.group === 'b';
+    replace(await cdn.run(20_000), 'a-0', 'legacy');
+    await keepsDown(cdn, [], 20_000);
+  },
+);
+
+scenario(
+  'a last state over one IP family does not reach peers',
+  { ...FAR, families: ['ipv4', 'ipv6'] },
+  async (cdn) => {
+    cdn.pathOf = () => 'open';
+    await cdn.run(20_000);
+    cdn.pathOf = ({ group }) => (group === 'b' ? 'silent' : 'open');
+    cdn.canConnect = (from, to) => from.group === to.group;
+    change(await cdn.run(20_000), 'a1-0', { state: 'erroring' });
+    await cdn.run(15_000);
+    cdn.onVerdict = ({ name }, cache, isUp) =>
+      assert.ok(name !== 'a-0' || !isUp, `a-0 has ${cache} up again`);
+    cdn.pathOf = ({ group }, _, family) => (group === 'b' && family === 'ipv4' ? 'silent' : 'open');
+    cdn.canConnect = () => true;
+    assertDown(await cdn.run(20_000), ['a1-0']);
   },
 );

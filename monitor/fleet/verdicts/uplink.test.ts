@@ -94,6 +94,14 @@ describe('two silent groups', () => {
   });
 });
 
+it("a group's times from before it has named its delay prove no distance", () => {
+  const { known, uplink } = uplinkOf(null);
+  known.roster.noteDistance(owner, 21);
+  for (known.nowMs = 3000; known.nowMs < 20_000; known.nowMs += 3000)
+    known.roster.noteResponse(owner, known.nowMs - 21, known.nowMs, { delayMs: 19 });
+  assert.equal(uplink.isBeyond(owner), false);
+});
+
 describe('with sites', () => {
   const sitesOf = (other: string) => ({ sites: { ...NO_SITES, others: new Map([[groupName(other), []]]) } });
 
