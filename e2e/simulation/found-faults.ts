@@ -189,6 +189,10 @@ export const foundFaults: readonly FoundFault[] = [
   ['busy', [9950174], 'a last state over one IP family does not reach peers'],
   // The first time to a group lacks that group's delay.
   ['busy', [9950009], 'from before it has named its delay'],
+  // A state from before the start passes for an own poll, so that a lost peer seems to have been only late.
+  ['busy', [9960087], 'keeps what a peer reached, although that peer is lost'],
+  // A busy monitor that starts beside a dead group waits most of the failover time.
+  ['busy', [9960013], 'a busy monitor that starts beside a dead group'],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];

@@ -206,7 +206,7 @@ export class PeerRule implements Decider {
     // Traffic Ops decides whether a cache is in service, and peers may have an older snapshot.
     const isInService = view.monitored.status === 'REPORTED';
     const credible = isInService ? this.#trust.credible(view) : [];
-    const own = isInService && this.#protocol === 'optimistic' ? view.verdict : null;
+    const own = isInService && this.#protocol === 'optimistic' ? view.state.own : null;
     const vouched = this.#trust.vouched(view, own, credible, timeMs, askedMs);
     if (!isInService) return { own: view.verdict, opinions: [] };
     if (this.#lacksOwnResult(view)) {

@@ -212,3 +212,8 @@ describe('only in legacy mode', () => {
     await keepsDown(cdn, ['a1-0'], 30_000);
   });
 });
+
+it('a busy monitor that starts beside a dead group serves within 20 s', async () => {
+  const cdn = cdnOf('distributed', { delaysMs: { 'b-0': 85 }, throttled: ['b-0'] });
+  assertDown(await cdn.start((name) => name === 'b-0').run(20_000), []);
+});

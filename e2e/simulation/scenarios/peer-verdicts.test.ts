@@ -45,7 +45,7 @@ function scenario(
 
 /** Fails from now on if a-0 takes a cache down over an IP family. */
 function forbidLoss(cdn: SimulatedCdn, cache: string, family: 'ipv4' | 'ipv6'): void {
-  const verdict = cdn.alive[0]?.verdictOn(cacheName(cache));
+  const verdict = cdn.alive.find(({ name }) => name === 'a-0')?.verdictOn(cacheName(cache));
   assert.equal(verdict?.[`${family}Available`], true, `a-0 has ${cache} up over ${family}`);
   cdn.clock.after(50, () => forbidLoss(cdn, cache, family));
 }
@@ -145,5 +145,20 @@ scenario(
     cdn.pathOf = ({ group }, _, family) => (group === 'b' && family === 'ipv4' ? 'silent' : 'open');
     cdn.canConnect = () => true;
     assertDown(await cdn.run(20_000), ['a1-0']);
+  },
+);
+
+scenario(
+  'a restarted monitor keeps what a peer reached, although that peer is lost soon',
+  FAR,
+  async (cdn) => {
+    // Until its own caches answer, its failures are in doubt.
+    change(cdn, 'a', { state: 'silent' });
+    replace(cdn, 'a-0', 'legacy');
+    change(await cdn.run(3000), 'a', { state: 'healthy' });
+    replace(cdn, 'b-1', 'legacy');
+    kill(await cdn.run(5000), 'b');
+    forbidLoss(cdn, 'b1-0', 'ipv4');
+    await cdn.run(20_000);
   },
 );

@@ -4,6 +4,9 @@ import { NO_CONFIG } from './verdicts-config.ts';
 /** A report takes a few turns of the event loop. A longer wait would keep a dead site in use, however late those are. */
 const MAX_REPORT_STRETCH = 3;
 
+/** Up to this stretch, a host is only busy. */
+const BUSY_STRETCH = 2;
+
 /**
  * Everything that a monitor's own shortage of CPU changes. It reads news late, so it waits longer before it blames a
  * cache or a group. And it slows down all work that can wait, so that its scheduled polls stay on time.
@@ -48,8 +51,9 @@ export class Pace {
   /** How long a cache may go without its first report before deputies poll it. */
   get firstReportMs(): number {
     const { groupFailoverMs } = this.#rules;
-    // A monitor that starts short of CPU cannot tell a dead group from one that it has not heard yet.
-    return Math.min(groupFailoverMs, twoReportsMs(this.#rules)) + groupFailoverMs * (this.#stretch - 1);
+    // A monitor that starts very short of CPU cannot tell a dead group from one that it has not heard yet.
+    const starvedMs = groupFailoverMs * Math.max(0, this.#stretch - BUSY_STRETCH);
+    return this.longer(Math.min(groupFailoverMs, twoReportsMs(this.#rules))) + starvedMs;
   }
 }
 
