@@ -193,6 +193,8 @@ export const foundFaults: readonly FoundFault[] = [
   ['busy', [9960087], 'keeps what a peer reached, although that peer is lost'],
   // A busy monitor that starts beside a dead group waits most of the failover time.
   ['busy', [9960013], 'a busy monitor that starts beside a dead group'],
+  // A peer's HTTP error waits for proof of the shared uplink.
+  ['busy', [9960226], "a peer's HTTP error counts although"],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];

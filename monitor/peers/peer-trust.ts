@@ -3,6 +3,7 @@
 import type { CachegroupName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { isOverload } from '../health/overload.ts';
+import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import type { PeerVerdict } from './peer-answer.ts';
 import type { PeerState, PeerStates } from './peer-states.ts';
@@ -11,6 +12,9 @@ import type { Opinions } from './voucher.ts';
 import type { Witness } from './witness.ts';
 
 const FAMILIES = ['ipv4', 'ipv6'] as const;
+
+/** An HTTP error needs no proof of the uplink. */
+const hasResponded = (opinion: PeerVerdict): boolean => statusText(opinion).includes('bad HTTP status');
 
 /** Knows which opinions of peers may stand in for this monitor's own polls. */
 export class PeerTrust {
@@ -49,7 +53,9 @@ export class PeerTrust {
       const sinceMs = isOutage ? witness.nowMs + witness.noticeMs : (downOn?.get(peer) ?? witness.nowMs);
       view.downOn = (view.downOn ?? new Map()).set(peer, sinceMs);
       const isDoubted =
-        answer.uplink !== undefined && witness.mayShareFault(peer, server.cachegroup, sinceMs);
+        answer.uplink !== undefined &&
+        witness.mayShareFault(peer, server.cachegroup, sinceMs) &&
+        !hasResponded(opinion);
       if (isDoubted) view.doubtedPeers = [...view.doubtedPeers, peer];
       // A later answer to this monitor shows that only the peer's path is bad.
       return isDoubted || witness.hasAnswered(name, sinceMs) ? [] : [[peer, opinion] as const];

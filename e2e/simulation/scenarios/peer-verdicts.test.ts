@@ -162,3 +162,14 @@ scenario(
     await cdn.run(20_000);
   },
 );
+
+scenario(
+  "a peer's HTTP error counts although nothing else answers",
+  { far: ['a1', 'a2', 'b1'] },
+  async (cdn) => {
+    change(cdn, 'a', { state: 'silent' });
+    change(await cdn.run(5000), 'b1-0', { state: 'erroring' });
+    const { alive } = await cdn.run(10_000);
+    for (const monitor of alive) assert.equal(monitor.isAvailable(cacheName('b1-0')), false, monitor.name);
+  },
+);
