@@ -195,6 +195,8 @@ export const foundFaults: readonly FoundFault[] = [
   ['busy', [9960013], 'a busy monitor that starts beside a dead group'],
   // A peer's HTTP error waits for proof of the shared uplink.
   ['busy', [9960226], "a peer's HTTP error counts although"],
+  // The reference doubts its own network, which never fails.
+  ['mixed', [9970003], null],
   // The second IP family waits for its own turn.
   ['busy', [21], 'the only other city goes down over both IP families'],
 ];

@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { groupName, monitorName } from '../../common/ids.ts';
+import type { Witness } from '../../monitor/peers/witness.ts';
 import type { Fail, Judge } from './judge.ts';
 import { mayBeEjected } from './protections.ts';
 import { askAll, type CrStates } from './router.ts';
@@ -29,6 +30,9 @@ export class Reference {
     this.#fail = fail;
     const identity = { name: monitorName(REFERENCE), group: groupName(REFERENCE), mode: REFERENCE } as const;
     this.#monitor = new SimulatedMonitor(judge.truth.cdn, identity);
+    // Its network never fails, so every failure counts, however many cachegroups are silent.
+    const witness: Pick<Witness, 'failureCounts'> = { failureCounts: () => null };
+    Object.assign(this.#monitor.monitoring.mode.verdicts, witness);
   }
 
   /** Call it once the monitors have had their time after the last fault. */
