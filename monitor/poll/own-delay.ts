@@ -14,11 +14,12 @@ export class OwnDelay {
   readonly #readings: number[] = [];
   /** The time at which the running reading would have ended without a delay, or null if none is running. */
   #dueMs: number | null = null;
+  #longestMs = 0;
   #interval: NodeJS.Timeout | undefined;
 
   /** The delay of the last moments. */
   get ms(): number {
-    return Math.max(0, ...this.#readings, this.#dueMs === null ? 0 : monotonicNow() - this.#dueMs);
+    return Math.max(this.#longestMs, this.#dueMs === null ? 0 : monotonicNow() - this.#dueMs);
   }
 
   start(): void {
@@ -40,6 +41,7 @@ export class OwnDelay {
       await nextTurn();
       this.#dueMs = null;
       if (this.#readings.push(monotonicNow() - dueMs) > READINGS) this.#readings.shift();
+      this.#longestMs = Math.max(0, ...this.#readings);
     }, 1).unref();
   };
 }

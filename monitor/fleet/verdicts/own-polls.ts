@@ -70,6 +70,7 @@ export class OwnPolls {
     if (address === undefined) return;
     const { own, observations } = address;
     const response = this.recordResponse(address, poll, isUsable) ? 'some' : poll.response;
+    if (finding?.result === 'healthy' && this.#known.resting.renewOwn(address, poll.endMs)) return;
     if (poll.showsReach) caches.reached.add(address);
     const { durationMs, endMs } = poll;
     if (finding !== null)

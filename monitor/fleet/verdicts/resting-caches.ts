@@ -1,5 +1,6 @@
 /** See "A resting cache" in docs/internals/architecture.md. */
 
+import type { Mutable } from '../../../common/mutable.ts';
 import type { Family } from '../../../common/snapshot/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import { AVAILABLE, statusText } from '../../health/status-text.ts';
@@ -11,6 +12,8 @@ import type { Observer } from './roster-rows.ts';
 import { type Runs, sizeOf } from './runs.ts';
 import { type OwnObservation, OwnSummary, ReceivedSummary, type Summary } from './summaries.ts';
 import { lateMs } from './timing.ts';
+
+const MAX_RENEWED_MS = 60_000;
 
 /** Any other text might need a summary for each cache. */
 const fitsSummary = (one: Observation): boolean => isRoutine(one) && statusText(one.verdict) === AVAILABLE;
@@ -76,6 +79,15 @@ export class RestingCaches {
     if (!address.cache.isResting || !before || !isRoutine(observation) || !isAlike(before, observation))
       return false;
     address.repeat(before, observation);
+    return true;
+  }
+
+  /** In legacy mode, no report needs the order of the polls, so an answer only changes a time. Returns true if it has. */
+  renewOwn({ cache, own }: Address, atMs: number): boolean {
+    if (!this.#known.config.isLegacy || !cache.isResting || own === null) return false;
+    // Its summary drops replaced polls only up to the first that is current.
+    if (atMs - own.sequence > MAX_RENEWED_MS) return false;
+    (own as Mutable<Observation>).atMs = atMs;
     return true;
   }
 

@@ -50,7 +50,10 @@ export class StateMachine {
     known.nowMs = nowMs;
     known.wallMs = wallMs;
     known.delayMs = delayMs;
-    known.pace = new Pace(input.kind === 'config' ? input.config : known.config, stretch);
+    const isUsual = stretch === 1 && input.kind !== 'config';
+    known.pace = isUsual
+      ? known.usualPace
+      : new Pace(input.kind === 'config' ? input.config : known.config, stretch);
     known.effects = [];
     known.network.catchUp.review(known);
     this.#take(input);
