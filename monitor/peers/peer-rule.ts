@@ -183,7 +183,7 @@ export class PeerRule implements Decider {
     const [{ monitored }, protocol] = [view.state, this.#protocol];
     const { name } = monitored;
     const { own, opinions } = this.#verdictsOn(view, timeMs, askedMs);
-    this.waiting[view.doubted.length > 0 || view.voucher.lostMs !== null ? 'add' : 'delete'](view);
+    this.waiting[view.awaitsProof ? 'add' : 'delete'](view);
     const combined = combine(own, opinions, protocol, (opinion) => this.#peers.reporterOf(name, opinion));
     const { verdict, despiteOverload } = withOverloads(monitored, combined, own, opinions, protocol);
     // Peers that agree (D49) or an unpolled cache are not an override.
@@ -206,7 +206,7 @@ export class PeerRule implements Decider {
     // Traffic Ops decides whether a cache is in service, and peers may have an older snapshot.
     const isInService = view.monitored.status === 'REPORTED';
     const credible = isInService ? this.#trust.credible(view) : [];
-    const own = isInService && this.#protocol === 'optimistic' ? view.state.own : null;
+    const own = isInService && this.#protocol === 'optimistic' ? view.verdict : null;
     const vouched = this.#trust.vouched(view, own, credible, timeMs, askedMs);
     if (!isInService) return { own: view.verdict, opinions: [] };
     if (this.#lacksOwnResult(view)) {

@@ -75,7 +75,7 @@ export class PeerTrust {
     askedMs?: number,
   ): readonly PeerVerdict[] {
     const [{ voucher }, { name }, witness] = [view, view.monitored, this.#witness];
-    voucher.update(own, credible, timeMs);
+    voucher.update(own, view.doubted.length > 0, credible, timeMs);
     view.isKnownToPeers ||= credible.length > 0;
     const mayKnowSoon = ({ lastSuccessMs, isAvailable, answer }: PeerState<string>): boolean =>
       lastSuccessMs === null || (isAvailable && answer.uplink !== undefined && !answer.caches.has(name));

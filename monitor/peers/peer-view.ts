@@ -26,6 +26,12 @@ export class PeerView extends CacheView {
     return this.#kept?.verdict ?? this.state.own;
   }
 
+  /** True if something changes once this monitor's network has worked. */
+  get awaitsProof(): boolean {
+    const { peers, lostMs } = this.voucher;
+    return this.doubted.length > 0 || lostMs !== null || this.doubtedPeers.some((one) => peers.includes(one));
+  }
+
   /** True if there is neither a last state, nor a poll that counts. */
   get isGuess(): boolean {
     return this.doubted.length > 0 && this.#kept === null;

@@ -23,8 +23,11 @@ export class Voucher {
     return this.#isReported ? null : this.#opinion;
   }
 
-  /** @param own null if peers cannot keep the cache up */
-  update(own: Verdict | null, opinions: Opinions, timeMs: number): void {
+  /**
+   * @param own null if peers cannot keep the cache up
+   * @param isKept true if that is a last state, which may have come from a peer
+   */
+  update(own: Verdict | null, isKept: boolean, opinions: Opinions, timeMs: number): void {
     if (own === null) return void this.end();
     const adds = ({ ipv4Available, ipv6Available }: Verdict): boolean =>
       (ipv4Available && !own.ipv4Available) || (ipv6Available && !own.ipv6Available);
@@ -33,7 +36,7 @@ export class Voucher {
     const reporting = this.peers.filter((name) => opinions.some(([peer]) => peer === name));
     const isTakenBack = reporting.some((name) => !vouching.some(([peer]) => peer === name));
     if (families < this.#ownFamilies || isTakenBack) this.fellMs = timeMs;
-    this.#ownFamilies = families;
+    this.#ownFamilies = isKept ? Math.min(families, this.#ownFamilies) : families;
     this.#opinion = vouching[0]?.[1] ?? this.#opinion;
     if (this.#opinion === null || !adds(this.#opinion)) return void this.end();
     this.peers = [
