@@ -34,7 +34,10 @@ export class Voucher {
     const vouching = opinions.filter(([, opinion]) => adds(opinion));
     const families = Number(own.ipv4Available) + Number(own.ipv6Available);
     const reporting = this.peers.filter((name) => opinions.some(([peer]) => peer === name));
-    const isTakenBack = reporting.some((name) => !vouching.some(([peer]) => peer === name));
+    // A peer also stops vouching if the own verdict has caught up with it.
+    const last = this.#opinion;
+    const isTakenBack =
+      last !== null && adds(last) && reporting.some((name) => !vouching.some(([peer]) => peer === name));
     if (families < this.#ownFamilies || isTakenBack) this.fellMs = timeMs;
     this.#ownFamilies = isKept ? Math.min(families, this.#ownFamilies) : families;
     this.#opinion = vouching[0]?.[1] ?? this.#opinion;
