@@ -16,7 +16,7 @@ const FAMILIES = ['ipv4', 'ipv6'] as const;
 /** An HTTP error needs no proof of the uplink. */
 const hasResponded = (opinion: PeerVerdict): boolean => statusText(opinion).includes('bad HTTP status');
 
-/** Knows which opinions of peers may stand in for this monitor's own polls. */
+/** Decides which peer verdicts count when this monitor's own polls fail. */
 export class PeerTrust {
   readonly #peers: PeerStates<string>;
   readonly #witness: Witness;
